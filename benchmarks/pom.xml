@@ -10,7 +10,7 @@
     </parent>
     <artifactId>coterie-benchmarks</artifactId>
     <name>Coterie benchmarks</name>
-    <description>Micro-benchmarks, load from outside, long simulations; and the tests that see every module</description>
+    <description>Micro-benchmarks, end-to-end load, long simulations; and the tests that see every module</description>
 
     <properties>
         <!-- These tests take no measurements, and end before the optimizing JIT compiler pays off. -->

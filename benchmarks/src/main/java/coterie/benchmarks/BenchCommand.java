@@ -69,7 +69,7 @@ import picocli.CommandLine.Option;
         },
         footer = "coterie bench --dev --seconds 5")
 public final class BenchCommand extends BenchmarkCommand implements Subcommand {
-    /** As many as {@code --url} names by default. */
+    /** Matches the number of default addresses of {@code --url}. */
     private static final int DEV_NODES = 3;
 
     @Mixin private final ClusterOptions clusterOptions = new ClusterOptions();
@@ -133,7 +133,7 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
             description = "${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
     private LoadReport.Format format = LoadReport.Format.table;
 
-    /** Made by the command line. */
+    /** Called by picocli. */
     public BenchCommand() {}
 
     @Override
@@ -166,7 +166,7 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
         }
     }
 
-    /** Empty where some keys could not be loaded. */
+    /** Returns an empty list if some keys could not be loaded. */
     private List<RunResult> measure(LoadPlan plan, ProgressPrinter progress)
             throws IOException, InterruptedException {
         List<Variant> variants = variantOptions.variants();
@@ -200,7 +200,7 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
         }
     }
 
-    /** Under the flags of a node that is measured, so far as one is known. */
+    /** Starts the bare server with the JVM flags of a measured node, if its process is known. */
     private ProcessCluster startBareServer(LoadPlan plan, List<LoadBenchmark.Trial> trials)
             throws IOException {
         List<Long> nodePids =

@@ -79,7 +79,7 @@ class BenchCommandTest {
         assertThat(writesWithStaleContext()).isPositive();
     }
 
-    /** Writes of a key that was written since their context was given. */
+    /** Counts the writes that did not send the latest context of their key. */
     private long writesWithStaleContext() {
         Map<String, String> latestContexts = new HashMap<>();
         int version = 0;
@@ -135,7 +135,8 @@ class BenchCommandTest {
     }
 
     /**
-     * Were latency counted from the sending, only the few that follow a stall would not be quick.
+     * If latency were measured from the actual send, the requests queued behind the stall would
+     * appear fast.
      */
     @Test
     void latencyIncludesTimeQueuedBehindStalledRequest() throws IOException {
@@ -206,7 +207,7 @@ class BenchCommandTest {
 
         assertThat(Files.readString(directory.resolve("reads.md")))
                 .contains("- command: ./coterie --url=", "| variant | operations/s |", "| mix C | ")
-                .contains("![Throughput under load from outside](reads-throughput.svg)");
+                .contains("![Throughput over HTTP](reads-throughput.svg)");
         assertThat(Files.readAllLines(directory.resolve("reads.csv"))).hasSize(5);
         assertThat(directory.resolve("reads-throughput.svg")).isNotEmptyFile();
         assertThat(directory.resolve("reads-cost.svg")).isNotEmptyFile();

@@ -23,7 +23,10 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** The help of every command says what each option is for, how to run it, and how it ends. */
+/**
+ * Checks that every command's help describes all its options, and has an example and the exit
+ * statuses.
+ */
 class HelpTest {
 
     private static final String EXAMPLE_PREFIX = "Example: coterie ";
@@ -155,7 +158,7 @@ class HelpTest {
         return line -> assertThat(line).startsWith("  " + status + " ");
     }
 
-    /** The words that name it, behind the program's own. */
+    /** Returns the command's qualified name as a list, without the program name. */
     private static List<String> commandPath(CommandLine command) {
         String[] names = command.getCommandSpec().qualifiedName().split(" ", -1);
         return List.of(names).subList(1, names.length);

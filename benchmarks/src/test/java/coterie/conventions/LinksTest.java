@@ -18,10 +18,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What the pages and the sources point to is there. */
+/** Checks that the links and references in the documentation and the sources resolve. */
 class LinksTest {
 
-    /** A path of the manual, but not the end of an address on the web. */
+    /** Matches a documentation path, unless it is part of a URL. */
     private static final Pattern DOCS_PATH =
             Pattern.compile("(?<![\\w./-])docs/[\\w./-]*\\w(#[\\w-]+)?");
 
@@ -104,7 +104,10 @@ class LinksTest {
         private static final Pattern REFERENCE = Pattern.compile("(?m)^\\[[^\\]]*\\]: +(\\S+)$");
         private static final Pattern HEADING = Pattern.compile("(?m)^#{1,6} +(.+?) *$");
 
-        /** Follows links instead of listing directories, which may hold a user's own files. */
+        /**
+         * Returns all pages that are reachable by links from the top-level pages. It does not list
+         * directories, which may hold a user's own files.
+         */
         static List<Page> all() {
             Map<Path, Page> pages = new TreeMap<>();
             for (String start : List.of("README.md", "CHANGELOG.md", "samples/README.md")) {
@@ -131,7 +134,7 @@ class LinksTest {
             }
         }
 
-        /** Where its links lead; what stands in code is no link. */
+        /** Returns the targets of the page's links, ignoring code blocks and code spans. */
         List<String> links() {
             String prose = CODE.matcher(text).replaceAll("");
             return Stream.of(LINK, REFERENCE)
@@ -140,7 +143,7 @@ class LinksTest {
                     .toList();
         }
 
-        /** The names that GitHub gives its headings. */
+        /** Returns the anchors that GitHub generates for the page's headings. */
         Set<String> anchors() {
             return HEADING.matcher(text)
                     .results()

@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Which module and package may know which: dependencies point inwards, and each library has one
- * home.
+ * Checks the allowed dependencies between modules and packages: they point towards the core, and
+ * each library is confined to specific packages.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ModulesTest {
@@ -243,11 +243,11 @@ class ModulesTest {
     }
 
     /**
-     * An interface that someone implements is sealed; who implements one of its package's is a
-     * record or an enum.
+     * An interface with implementations must be sealed. A class that implements an interface of its
+     * own package must be a record, an enum or anonymous.
      */
     private static ArchCondition<JavaClass> beSealedOrARecordOfASealedInterface() {
-        return new ArchCondition<>("be a sealed interface, or a record where they implement one") {
+        return new ArchCondition<>("be sealed interfaces or records that implement them") {
             @Override
             public void check(JavaClass item, ConditionEvents events) {
                 boolean implementedInterface =

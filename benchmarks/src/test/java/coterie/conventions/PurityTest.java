@@ -22,8 +22,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * The inner circles take time, chance, threads and I/O as parameters; so do the property fixture
- * and the simulator. A run that reached past its parameters could not be replayed from its seed.
+ * Checks that the core modules, the property-test fixtures and the simulator are deterministic.
+ * They must receive time, randomness, threads and I/O as parameters, or a run could not be replayed
+ * from its seed.
  */
 class PurityTest {
     private static final String[] IO_PACKAGES = {
@@ -94,7 +95,10 @@ class PurityTest {
                 .check(CORE_CLASSES);
     }
 
-    /** Others read what it writes, from their own threads; it guards that, and waits for nobody. */
+    /**
+     * Other threads read the engine's state, so it may use locks, atomics and concurrent
+     * collections.
+     */
     @Test
     void storageEngineUsesNoThreadsOrExecutors() {
         noClasses()
@@ -147,8 +151,8 @@ class PurityTest {
     }
 
     /**
-     * Sets and maps that are declared by their salted kind; those behind an interface are for the
-     * reader to catch.
+     * Detects only variables that are declared as HashMap or HashSet. Iteration through the Map or
+     * Set interface is left to code review.
      */
     @Test
     void coreDoesNotIterateOverHashMapsOrHashSets() {

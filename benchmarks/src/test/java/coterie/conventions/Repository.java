@@ -13,12 +13,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** Where the modules lie: their sources, and their classes as the build has just made them. */
+/** Locates the sources and compiled classes of all modules. */
 final class Repository {
     static final Path ROOT =
             Path.of(Objects.requireNonNull(System.getProperty("coterie.root"), "coterie.root"));
 
-    /** From the inside out. */
+    /** In dependency order, starting with the core. */
     static final List<String> MODULES =
             List.of(
                     "ring",
@@ -57,8 +57,8 @@ final class Repository {
     }
 
     /**
-     * The classes that no clock or chance of their own may touch, with those of the fixtures and
-     * the simulator.
+     * The classes that must not use a system clock or unseeded randomness: the core modules, the
+     * property-test fixtures and the simulator.
      */
     static JavaClasses deterministicClasses() {
         return new ClassFileImporter()
@@ -72,7 +72,7 @@ final class Repository {
                         directory("simulator", "test-classes"));
     }
 
-    /** Whether the build made a class from the sources of this module. */
+    /** Matches the classes that were compiled from this module. */
     static DescribedPredicate<JavaClass> inModule(String module) {
         String directory = ROOT.resolve(module).resolve("target").toUri().toString();
         return DescribedPredicate.describe(

@@ -27,15 +27,15 @@ import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One parsed source.
+ * A parsed Java source file.
  *
- * @param path below the repository's root, with slashes
+ * @param path the path relative to the repository's root, with slashes
  * @param lines its text
  * @param types the classes, interfaces, records and enums that it declares
  * @param methods the methods that it declares
  * @param synchronizedBlocks its synchronized blocks
  * @param references the qualified names that it may refer to, a superset of its dependencies
- * @param comments the lines of its comments, but for Javadoc
+ * @param comments the lines of its comments, except Javadoc
  */
 record Source(
         String path,
@@ -47,10 +47,15 @@ record Source(
         Set<String> references,
         List<SourceElement> comments) {
 
-    /** Something in a source: where it begins, what it is called, and how many lines it takes. */
+    /**
+     * A declaration, block or comment line, with its location and length. The name of a comment
+     * line is its text.
+     */
     record SourceElement(String path, long line, String name, long lineCount) {}
 
-    /** Text and characters first, so that what looks like a comment inside them is none. */
+    /**
+     * Matches string and character literals too, so that comment markers inside them are skipped.
+     */
     private static final Pattern TOKEN =
             Pattern.compile(
                     "\"\"\"(?s:.*?)\"\"\"|\"(?:\\\\.|[^\"\\\\\n])*\"|'(?:\\\\.|[^'\\\\\n])*'"

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Keeps house in every Java source of the repository, tests included. */
+/** Checks the style rules on every Java source of the repository, including tests. */
 class TidyTest {
     private static final int MAX_LINE_COLUMNS = 120;
     private static final int MAX_METHOD_LINES = 70;
@@ -22,19 +22,20 @@ class TidyTest {
     private static final int MAX_CYCLE_FILES = 15;
 
     /**
-     * Whole words of a name in camel case: a Database may be, a Data may not. A data directory is
-     * what users call it.
+     * Matches only complete camel-case words, so "Database" is allowed. "DataDirectory" is exempt
+     * because it is the user-facing term.
      */
     private static final Pattern BANNED_NAME =
             Pattern.compile(
                     "(Manager|Helper|Utils?|Processor|Data(?!Directory)|Info|Impl)(?![a-z])");
 
-    /** Written in halves, lest this file break its own rule. */
+    /** The markers are split so that this file does not match the pattern. */
     private static final Pattern UNFINISHED_WORK_MARKER =
             Pattern.compile("\\b(TO" + "DO|FIX" + "ME|HA" + "CK)\\b");
 
     /**
-     * A line of a comment that reads as a statement or a block; prose may end in a semicolon, too.
+     * Matches a comment line that looks like a statement or a block. A trailing semicolon alone is
+     * not enough, because prose can end in one.
      */
     private static final Pattern COMMENTED_OUT =
             Pattern.compile(

@@ -1,9 +1,9 @@
 /**
- * The rules of the house as tests over every module: {@link coterie.conventions.TidyTest} reads the
- * sources, {@link coterie.conventions.ModulesTest} and {@link coterie.conventions.PurityTest} the
- * compiled classes.
+ * Tests that enforce the project's conventions in every module. {@link
+ * coterie.conventions.TidyTest} checks the sources, and {@link coterie.conventions.ModulesTest} and
+ * {@link coterie.conventions.PurityTest} check the compiled classes.
  *
- * <p>They live in the outermost module, since it alone is built after all others.
+ * <p>They are in this module because it is built after all the modules whose classes they check.
  */
 @NullMarked
 package coterie.conventions;

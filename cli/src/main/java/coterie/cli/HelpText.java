@@ -86,7 +86,7 @@ final class HelpText {
         return text.toString();
     }
 
-    /** Completes the help of a command and of all below it. */
+    /** Adds the example heading and exit statuses to the help of a command and its subcommands. */
     static void addTrailingSections(CommandLine commandLine) {
         CommandSpec command = commandLine.getCommandSpec();
         Map<String, String> statuses = new LinkedHashMap<>();

@@ -92,7 +92,7 @@ public final class Main implements Runnable {
 
     private static final int MAX_TYPO_DISTANCE = 2;
 
-    /** The commands that go on whether or not anybody reads what they print. */
+    /** The commands that run nodes. They do not fail if standard output is closed. */
     private static final Set<String> NODE_COMMANDS = Set.of("serve", "dev");
 
     @Spec
@@ -108,7 +108,7 @@ public final class Main implements Runnable {
 
     /** Runs the command that the arguments name, and exits with its status. */
     public static void main(String[] args) throws IOException {
-        // Numbers and names are the same on every machine, whatever digits it is set to.
+        // Makes number formats and case conversion independent of the machine's locale.
         Locale.setDefault(Locale.ROOT);
         String garbled = findGarbledArgument(args);
         if (garbled != null) {
@@ -125,15 +125,15 @@ public final class Main implements Runnable {
     }
 
     /**
-     * The first argument in which Java put something else for what it could not read, or null. It
-     * says so nowhere, but the system knows what was typed.
+     * Returns the first argument in which Java silently replaced undecodable bytes, or null.
+     * Compares the arguments with the original bytes in /proc.
      */
     private static @Nullable String findGarbledArgument(String... args) throws IOException {
         Path cmdline = Path.of("/proc/self/cmdline");
         if (Arrays.stream(args).noneMatch(Main::mayBeGarbled) || !Files.isReadable(cmdline)) {
             return null;
         }
-        // Latin-1 has a character for each byte.
+        // Latin-1 maps each byte to one character, so it preserves the raw bytes.
         String[] rawArguments =
                 Files.readString(cmdline, StandardCharsets.ISO_8859_1).split("\0", -1);
         for (int i = 0; i < args.length; i++) {
@@ -151,7 +151,7 @@ public final class Main implements Runnable {
         return argument.indexOf('?') >= 0 || argument.indexOf('\uFFFD') >= 0;
     }
 
-    /** All commands, those of other modules among them. */
+    /** Returns all commands, including those of other modules. */
     public static CommandLine commands() {
         return commands(subcommands());
     }
@@ -211,7 +211,8 @@ public final class Main implements Runnable {
         ToolCommands.addPlaceholders(commands);
         HelpText.addTrailingSections(commands);
         HelpText.groupCommands(commands);
-        // An argument @FILE is a value of put, not a file of arguments.
+        // The put command reads its value from @FILE, so picocli must not expand that as a file of
+        // arguments.
         commands.setExpandAtFiles(false);
         commands.setParameterExceptionHandler(Main::onUsageError);
         commands.setExecutionExceptionHandler(Main::onFailure);
@@ -220,7 +221,8 @@ public final class Main implements Runnable {
 
     /** Runs the command that the arguments name. */
     public static int run(String... args) {
-        // picocli inspects each command by reflection, which is most of a short command's CPU time.
+        // Register only the requested command: picocli inspects each one by reflection, which takes
+        // most of a short command's CPU time.
         List<Object> all = subcommands();
         List<Object> matching =
                 all.stream()
@@ -251,7 +253,10 @@ public final class Main implements Runnable {
         return commandLine;
     }
 
-    /** Whether all that was printed has arrived, also where no command looked. */
+    /**
+     * Returns a failure status if writing to standard output failed, since not every command
+     * checks.
+     */
     private static int checkOutput(CommandLine commands) {
         try {
             StandardOutput.requireNoWriteError();

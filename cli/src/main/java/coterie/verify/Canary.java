@@ -51,10 +51,10 @@ public final class Canary {
     private static final int WORKERS = 8;
     private static final String NO_WRITE_REASON = "no write succeeded";
 
-    /** Few, so that writers meet. */
+    /** Small, so that writers contend for the same key. */
     private static final int STRONG_KEYS = 2;
 
-    /** So many numbers go into one set before the next is begun. */
+    /** How many numbers are added to one set before the next set is started. */
     private static final int SET_SIZE = 32;
 
     private final Coterie client;
@@ -70,18 +70,21 @@ public final class Canary {
     private final VerificationResults results;
     private final @Nullable MapChecker mapChecker;
 
-    /** None, or that of the ordinary keys and then perhaps that of the strong keys. */
+    /**
+     * Empty unless the change feed is checked. The copy of the ordinary keys comes first, then that
+     * of the strong keys, if they are checked.
+     */
     private final List<FeedCopy> feedCopies = new ArrayList<>();
 
     /**
-     * @param bucket one that keeps siblings
-     * @param withStrong whether strong keys are checked, too
+     * @param bucket a bucket that keeps siblings
+     * @param withStrong whether strong keys are checked too
      */
     public Canary(Coterie client, String bucket, boolean withStrong) {
         this(client, bucket, withStrong, false, false);
     }
 
-    /** The same, which also checks the bucket's change feed and maps if it is asked to. */
+    /** Creates a canary that can also check the bucket's change feed and maps. */
     public Canary(
             Coterie client, String bucket, boolean withStrong, boolean withFeed, boolean withMaps) {
         this.client = client;
@@ -139,14 +142,14 @@ public final class Canary {
                 .toList();
     }
 
-    /** What is found so far. */
+    /** Returns the results so far. */
     public VerificationResults results() {
         return results;
     }
 
     /**
-     * Takes at most so many steps a second, of one or two requests each, for as long as it is to go
-     * on.
+     * Runs the workload while {@code shouldContinue} is true, with at most {@code rate} steps per
+     * second. A step sends a few requests.
      */
     public void runLoad(int rate, BooleanSupplier shouldContinue) {
         long stepNanos = WORKERS * 1_000_000_000L / rate;
@@ -243,8 +246,8 @@ public final class Canary {
     }
 
     /**
-     * Reads every key once more, waiting so long for hints and absent replicas. The keys are
-     * deleted if all is well.
+     * Reads every key once more, waiting up to the timeout for hinted handoff and unreachable
+     * replicas. Deletes the keys if all checks passed.
      */
     public VerificationResults runFinalChecks(Duration timeout) {
         long deadline = System.nanoTime() + timeout.toNanos();
@@ -257,7 +260,7 @@ public final class Canary {
                                         .flatMap(checker -> checker.keys().stream()))
                         .flatMap(Function.identity())
                         .toList();
-        // Before any read, which would repair what the cluster has not.
+        // Check convergence first, because read repair would hide differences between replicas.
         inParallel(
                 keys,
                 key ->
@@ -358,7 +361,7 @@ public final class Canary {
         return "/v1/kv/" + bucket + "/" + key;
     }
 
-    /** What each primary holds, or null where all hold the same. */
+    /** Describes the versions on each primary, or returns null if all primaries agree. */
     private @Nullable String replicaDifference(String key) {
         Map<String, List<String>> versionsByReplica = new TreeMap<>();
         JsonNode preferenceList =
@@ -389,7 +392,7 @@ public final class Canary {
                 : key + " still has the versions " + versionsByReplica;
     }
 
-    /** A map shows one dot for all its entries, so its value counts too. */
+    /** A map reports a single dot for all its entries, so its value is compared too. */
     private static List<String> versionsOf(JsonNode document) {
         return document.path("siblings")
                 .valueStream()
@@ -403,7 +406,10 @@ public final class Canary {
                 .toList();
     }
 
-    /** Checks until there is no breach or the time is up, and once in any case. */
+    /**
+     * Repeats the check until it returns no violation (null) or the deadline passes. It runs at
+     * least once.
+     */
     private void checkEventually(
             Guarantee guarantee, long deadline, Supplier<@Nullable String> check) {
         while (true) {

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 final class ChainChecker {
 
     /**
-     * A value of the key.
+     * A value of the key, and one link in the chain of its writes.
      *
      * @param place its position in the key's history, from 1
-     * @param write distinguishes the writes that competed for a position
+     * @param write a sequence number that distinguishes the writes that competed for a position
      */
     record Link(long place, int write) {
         static final Link NONE = new Link(0, 0);
@@ -43,12 +43,14 @@ final class ChainChecker {
         return key;
     }
 
-    /** The last place that some answer has shown; to be asked before a request is sent. */
+    /**
+     * Returns the highest position that any response has shown. Call it before sending a request.
+     */
     synchronized long knownPosition() {
         return knownPosition;
     }
 
-    /** A write for that place is about to be sent. */
+    /** Registers a write for this position. Call it before sending the write. */
     synchronized Link beginWrite(long position) {
         Link link = new Link(position, ++writeCount);
         possibleLinks.add(link);
@@ -56,7 +58,7 @@ final class ChainChecker {
         return link;
     }
 
-    /** The same for the next place, where the key has a single writer. */
+    /** Registers a write for the next position. Valid only if the key has a single writer. */
     synchronized Link beginNextWrite() {
         return beginWrite(writeCount + 1L);
     }
@@ -87,7 +89,7 @@ final class ChainChecker {
                 : violation;
     }
 
-    /** The cluster says that the write has not taken effect, and never will. */
+    /** Checks a write that, according to the cluster, has not taken effect and never will. */
     synchronized @Nullable String checkRejectedWrite(Link link) {
         possibleLinks.remove(link);
         attemptsByPosition.merge(link.place(), -1, Integer::sum);
@@ -96,7 +98,7 @@ final class ChainChecker {
                 : null;
     }
 
-    /** The same, since another write has taken the place. */
+    /** Checks a write that was rejected because another write took its position. */
     synchronized @Nullable String checkConflictingWrite(Link link) {
         String violation = checkRejectedWrite(link);
         knownPosition = Math.max(knownPosition, link.place());

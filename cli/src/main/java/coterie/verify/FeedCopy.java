@@ -28,7 +28,7 @@ final class FeedCopy {
         this.options = ChangeOptions.DEFAULT.prefix(prefix);
     }
 
-    /** Applies one page. */
+    /** Reads the next page of the feed and applies it to the copy. */
     void applyNextPage() {
         ChangePage<byte[]> page = readFeed.apply(cursor, options);
         page.events().forEach(event -> versions.put(event.key(), versionOf(event)));
@@ -41,7 +41,10 @@ final class FeedCopy {
                 .orElse("");
     }
 
-    /** How the copy differs from the bucket after one more page, or null. */
+    /**
+     * Describes how the key differs between the copy and the bucket, even after one more page of
+     * the feed. Returns null if they agree.
+     */
     @Nullable String describeDifference(String key) {
         String copied = versions.getOrDefault(key, "");
         String stored = versionOf(readKey.apply(key));

@@ -76,8 +76,8 @@ final class MapChecker {
     }
 
     /**
-     * What is wrong with a map, or null. Updates are atomic, so its counter equals the size of its
-     * set.
+     * Describes the violation in a map, or returns null. Updates are atomic, so its counter must
+     * equal the size of its set.
      */
     @Nullable String findViolation(String key) {
         ExpectedElements expectedElements = Objects.requireNonNull(expectedByKey.get(key));

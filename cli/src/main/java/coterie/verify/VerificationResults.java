@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class VerificationResults {
 
-    /** Of each promise so many breaches are told. */
+    /** The limit applies to each guarantee separately. */
     private static final int MAX_REPORTED_VIOLATIONS = 10;
 
     /** A consistency guarantee of the cluster. */
@@ -46,7 +46,7 @@ public final class VerificationResults {
     }
 
     /**
-     * @param violation null where the promise was kept
+     * @param violation null if the guarantee held
      */
     synchronized void recordCheck(Guarantee guarantee, @Nullable String violation) {
         checkCounts.merge(guarantee, 1L, Long::sum);
@@ -58,22 +58,21 @@ public final class VerificationResults {
         }
     }
 
-    /** A check that was due could not be made. */
+    /** Records that a required check could not be made. */
     synchronized void recordSkippedCheck(Guarantee guarantee, String reason) {
         skipReasons.putIfAbsent(guarantee, reason);
     }
 
-    /** A request has failed, which breaks no promise. */
+    /** Counts a failed request. A failure violates no guarantee. */
     synchronized void recordFailedRequest(String code) {
         failuresByCode.merge(code, 1L, Long::sum);
     }
 
-    /** How many checks were made so far. */
     public synchronized long checkCount() {
         return checkCounts.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /** Whether each promise was checked, and kept. */
+    /** Whether every guarantee was checked and none was violated. */
     public synchronized boolean hasPassed() {
         return violations.isEmpty()
                 && skipReasons.isEmpty()

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A command does all of its work, or names the obstacle. */
+/** Tests that a command either does all of its work or reports why it could not. */
 @Tag("ci")
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

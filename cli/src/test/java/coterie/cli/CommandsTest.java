@@ -256,7 +256,7 @@ class CommandsTest {
 
     @Test
     void commandsReportFailureToWriteStandardOutput() {
-        run("put", "full", "k", "worth a backup");
+        run("put", "full", "k", "value");
         OutputStream fullDisk =
                 new OutputStream() {
                     @Override

@@ -35,11 +35,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Types what the pages tell their readers to type, and sees what they show.
+ * Runs the example commands in the documentation, and compares their output with the documented
+ * output.
  *
  * <p>A block fenced as {@code sh} has commands for the shell, and one fenced as {@code dev} has
  * input for {@code ./coterie dev}. A {@code text} block directly below has the output, in which
- * {@code …} stands for anything. Only the last shell command of a block may print something.
+ * {@code …} is a wildcard. Only the last shell command of a block may print something.
  */
 @Timeout(300)
 @Tag("ci")
@@ -58,7 +59,7 @@ class DocumentationExamplesTest {
     private final List<Process> started = new ArrayList<>();
     private final Map<String, String> substitutions = new LinkedHashMap<>();
 
-    /** A command, and what the page shows of its output. */
+    /** A command and its documented output. */
     private record Step(boolean isDevInput, String command, String expectedOutput) {
 
         static List<Step> of(String page) throws IOException {
@@ -83,7 +84,10 @@ class DocumentationExamplesTest {
             return steps;
         }
 
-        /** Whether the output begins and ends as shown, and has all that is shown between. */
+        /**
+         * Whether the output starts and ends as documented, and contains every part between
+         * wildcards.
+         */
         boolean matchesOutput(String output) {
             String printed = output.replace("\r", "").strip();
             String[] parts = expectedOutput.strip().split("…", -1);
@@ -169,7 +173,7 @@ class DocumentationExamplesTest {
                 "#!/bin/sh\nexec '" + ROOT.resolve("coterie") + "' \"$@\"\n");
         Files.setPosixFilePermissions(
                 dir.resolve("coterie"), PosixFilePermissions.fromString("rwx------"));
-        // The launcher splits its options at blanks, which the archive's own path may have.
+        // The launcher splits its options at spaces, which the archive's original path may contain.
         Files.copy(ArchivedClasses.ARCHIVE, dir.resolve("node.jsa"));
         Files.createDirectory(dir.resolve("samples"));
         Files.copy(ROOT.resolve(CITIES), dir.resolve(CITIES));
@@ -194,13 +198,13 @@ class DocumentationExamplesTest {
         assertThat(dev.waitFor()).isZero();
     }
 
-    /** How the page starts its cluster, but for the port, and with the log elsewhere. */
+    /** Adapts the page's {@code dev} command to use a free port and to log to a file. */
     private static String devCommand(String line, int port) {
         assertThat(line).startsWith("./coterie dev");
         return line.replace("./coterie dev", "2>log.txt ./coterie dev --http-port " + port);
     }
 
-    /** Where the nodes of dev hear each other, by what the pages say. */
+    /** Maps the peer addresses in the documentation to the actual ones. */
     private Map<String, String> peers() {
         String url = "http://" + substitutions.get("127.0.0.1:8101");
         JsonNode cluster = ResponseJson.parse(new ApiClient(url).get("/v1/cluster").body());
@@ -212,7 +216,7 @@ class DocumentationExamplesTest {
         return peers;
     }
 
-    /** The step with the addresses and directories of this test. */
+    /** Substitutes this test's addresses and directories into the step. */
     private Step applySubstitutions(Step step) {
         String command = step.command();
         String expectedOutput = step.expectedOutput();
@@ -235,7 +239,7 @@ class DocumentationExamplesTest {
             start(step.command(), output);
             PartitionableCluster.await(step.toString(), () -> step.matchesOutput(read(output)));
         } else if (step.command().equals("./coterie status")) {
-            // Who looks too early looks again.
+            // The status changes asynchronously, so poll until it matches.
             PartitionableCluster.await(
                     step.toString(), () -> step.matchesOutput(outputOf(step.command())));
         } else {
@@ -250,7 +254,7 @@ class DocumentationExamplesTest {
         return read(output);
     }
 
-    /** Starts a line of shell in a directory that looks like the project's. */
+    /** Starts a shell command in a directory that mimics the project root. */
     private Process start(String line, Path output) {
         ProcessBuilder shell =
                 new ProcessBuilder("/bin/sh", "-c", line)
@@ -259,7 +263,7 @@ class DocumentationExamplesTest {
                         .redirectOutput(output.toFile());
         shell.environment().put("COTERIE_CLASSPATH", ArchivedClasses.CLASS_PATH);
         shell.environment().put("COTERIE_URL", "http://" + substitutions.get("127.0.0.1:8101"));
-        // The optimising compiler would take the cores from nodes that live for seconds.
+        // The optimising compiler would waste CPU time on nodes that run for only seconds.
         shell.environment()
                 .put("COTERIE_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=node.jsa");
         shell.environment().put("CURL_HOME", dir.toString());

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The script {@code ./coterie}, on machines of all kinds. */
+/** Tests the {@code ./coterie} launcher script in various environments. */
 @Timeout(120)
 @Tag("ci")
 class LauncherTest {
@@ -41,7 +41,7 @@ class LauncherTest {
 
     @TempDir private Path dir;
 
-    /** Runs a line of shell, in which {@code $0} is the launcher. */
+    /** Runs a shell command in which {@code $0} is the launcher. */
     private CliResult shell(Path launcher, Map<String, String> environment, String line)
             throws IOException, InterruptedException {
         Path out = dir.resolve("out");
@@ -65,7 +65,10 @@ class LauncherTest {
                 "-XX:TieredStopAtLevel=1 " + javaOptions);
     }
 
-    /** With them JDK 25 compiles copies of arrays that lack their first four bytes. */
+    /**
+     * With compact object headers, JDK 25 miscompiles array copies, which lose their first four
+     * bytes.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"serve", "bench", "bench prices", "bench outside", "simulate", "get"})
     void noCommandRunsWithCompactObjectHeaders(String command) throws Exception {
@@ -143,7 +146,7 @@ class LauncherTest {
                 .startsWith("coterie ");
     }
 
-    /** A cluster of one for those commands that need some. */
+    /** Starts a single-node cluster. */
     private LocalCluster cluster() throws Exception {
         HostContext host =
                 new HostContext(
@@ -236,7 +239,7 @@ class LauncherTest {
         assertThat(latin.err()).startsWith("coterie: ").contains("rich", "UTF-8");
     }
 
-    /** Runs a cluster until it is ready, and ends it in order. */
+    /** Runs a cluster until it is ready, and stops it gracefully. */
     private CliResult startAndStop(Path temporary) throws IOException, InterruptedException {
         return shell(
                 SCRIPT,
@@ -281,7 +284,7 @@ class LauncherTest {
                 .contains("Console: " + url + "/\n", "curl " + url + "/v1/kv/", "kill NODE");
     }
 
-    /** A Java that says what it is told, a word on a line. */
+    /** Creates a JDK whose programs only print their arguments, one per line. */
     private Path fakeJdk() throws IOException {
         Path home = Files.createDirectories(dir.resolve("some JDK"));
         Path bin = Files.createDirectories(home.resolve("bin"));
@@ -296,7 +299,7 @@ class LauncherTest {
         return home;
     }
 
-    /** A project that is built, with a jar for nodes and one for tools. */
+    /** Creates an already built project, with one jar for nodes and one for tools. */
     private Path builtProject() throws IOException {
         Path root = Files.createDirectories(dir.resolve("my projects/coterie"));
         Files.copy(SCRIPT, root.resolve("coterie"));
@@ -386,7 +389,8 @@ class LauncherTest {
     }
 
     /**
-     * Runs the launcher in a project whose Maven is this script; it notes the modules asked for.
+     * Runs the launcher with a fake Maven, which records the requested modules and then runs the
+     * script.
      */
     private CliResult launchWithMaven(String script, String arguments) throws Exception {
         Path root = Files.createDirectories(dir.resolve("a project"));

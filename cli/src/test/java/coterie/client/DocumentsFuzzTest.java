@@ -7,7 +7,10 @@ import java.io.UncheckedIOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** It stands in this module, since the client's own is built for Java 17 and the fuzzer is not. */
+/**
+ * Fuzzes the client's response parser. The test is in this module because the client targets Java
+ * 17, and the fuzzer needs a later version.
+ */
 @Tag("fuzzing")
 class DocumentsFuzzTest {
     @Test

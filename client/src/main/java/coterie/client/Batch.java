@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
 public final class Batch {
 
     /**
-     * One request.
+     * One request of the batch.
      *
-     * @param value what a put stores, or null
-     * @param line null if there is nothing to send
+     * @param value the value of a put, or null
+     * @param line the request as a line of NDJSON, or null if there is nothing to send
      */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
+    @SuppressWarnings("ArrayRecordComponent") // records of this type are never compared
     record Item(
             Bucket<?> bucket,
             String key,
@@ -47,7 +47,7 @@ public final class Batch {
         return append("get", bucket, key, null, null);
     }
 
-    /** Adds a {@linkplain Bucket#put write that replaces what was seen}. */
+    /** Adds a {@linkplain Bucket#put write that replaces a previously read version}. */
     public <T> Batch put(Bucket<T> bucket, Versioned<T> previous, T value) {
         return append(
                 "put", bucket, previous.key(), previous.version(), bucket.codec().encode(value));
@@ -58,10 +58,10 @@ public final class Batch {
         return append("put", bucket, key, null, bucket.codec().encode(value));
     }
 
-    /** Adds a {@linkplain Bucket#delete delete of what was seen}. */
+    /** Adds a {@linkplain Bucket#delete delete of a previously read version}. */
     public <T> Batch delete(Bucket<T> bucket, Versioned<T> previous) {
         if (previous.version() == null) {
-            // Without a context it would delete what has been written since.
+            // A delete without a context would also remove values written after the read.
             items.add(new Item(bucket, previous.key(), false, null, null));
             return this;
         }
@@ -112,8 +112,8 @@ public final class Batch {
     }
 
     /**
-     * Sends the requests, in several parts if they exceed a node's limits, and retries those that
-     * would be retried alone. The options of the client that created the batch apply.
+     * Sends the requests, in several parts if they exceed a node's limits. Each request is retried
+     * by the same rules as outside a batch. The options of the client that created the batch apply.
      *
      * @return a result for each request, in order; check each one, because the future does not fail
      */
@@ -167,9 +167,9 @@ public final class Batch {
         public <T> Versioned<T> get(Bucket<T> bucket) {
             if (!bucket.name().equals(item.bucket().name())) {
                 throw new IllegalArgumentException(
-                        "the result is of the bucket '"
+                        "the result belongs to the bucket '"
                                 + item.bucket().name()
-                                + "', not of '"
+                                + "', not to '"
                                 + bucket.name()
                                 + "'");
             }

@@ -19,7 +19,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Sends a {@link Batch} part by part, and retries the requests for which that is safe. */
+/**
+ * Sends a {@link Batch} as one or more HTTP requests, called parts, and retries the failed items
+ * that are safe to retry. A part is a list of indexes into the batch's items.
+ */
 final class BatchSender {
 
     private static final int MAX_PART_REQUESTS = 1_000;
@@ -27,10 +30,13 @@ final class BatchSender {
     /** Below the default body limit of common proxies. A larger request is sent alone. */
     private static final int MAX_PART_BYTES = 1_000_000;
 
-    /** A part gets the client's timeout once more for so many requests. */
+    /**
+     * A part's timeout is the client's timeout, extended by the same amount for every 256 requests
+     * in the part.
+     */
     private static final int REQUESTS_PER_TIMEOUT = 256;
 
-    /** What a node's {@code Retry-After} would say. */
+    /** Matches the {@code Retry-After} that a node sends for a single request. */
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
     private final Coterie client;
@@ -96,7 +102,10 @@ final class BatchSender {
                                         .thenCompose(ignored -> send(retries, attempt + 1)));
     }
 
-    /** The whole request was already retried as far as is safe. */
+    /**
+     * Marks every request of the part as failed. Returns an empty retry list, because the
+     * dispatcher has already retried the HTTP request if that was safe.
+     */
     private List<Integer> recordFailure(List<Integer> part, CoterieException failure) {
         for (int i : part) {
             Item item = items.get(i);
@@ -175,7 +184,10 @@ final class BatchSender {
                         .toList();
     }
 
-    /** A request is not retried after a later one for its key has run, since they would swap. */
+    /**
+     * A request is not retried once a later request for the same key has run, because that would
+     * reorder them.
+     */
     private List<Integer> retriableRequests(List<Integer> part) {
         List<Integer> retries = new ArrayList<>();
         Set<List<String>> keysWithLaterResult = new HashSet<>();

@@ -77,7 +77,8 @@ public final class Bucket<T> {
     }
 
     /**
-     * Reads when a key's value expires. The result is empty if it does not, or there is no value.
+     * Reads the expiry time of a key's value. The result is empty if the value never expires, or
+     * there is no value.
      */
     public CompletableFuture<Optional<Instant>> expiresAt(String key) {
         return Cancellation.map(client.send(request("GET", key)), WriteExpiry::reportedExpiry);
@@ -120,7 +121,10 @@ public final class Bucket<T> {
         return get(key).thenCompose(current -> put(current, change.apply(current.value())));
     }
 
-    /** Replaces what was seen, and nothing else. */
+    /**
+     * Replaces exactly the values of a previous read or write. Concurrent values remain as
+     * siblings.
+     */
     public CompletableFuture<Versioned<T>> put(Versioned<T> previous, T value) {
         return client.send(
                         expiry.addTo(request("PUT", previous.key()))
@@ -138,10 +142,10 @@ public final class Bucket<T> {
         return put(new Versioned<>(key, Optional.empty(), null), value);
     }
 
-    /** Deletes what was seen, and nothing else. */
+    /** Deletes exactly the values of a previous read or write. Concurrent values remain. */
     public CompletableFuture<Versioned<T>> delete(Versioned<T> previous) {
         if (previous.version() == null) {
-            // Without a context it would delete what has been written since.
+            // A delete without a context would also remove values written after the read.
             return CompletableFuture.completedFuture(previous);
         }
         return client.send(
@@ -191,7 +195,7 @@ public final class Bucket<T> {
      * Reads a page of the bucket's change feed. It fails with the code {@code cursor-expired} if
      * the consumer has to discard its copy and start again.
      *
-     * @param cursor that of the previous page, {@link ChangePage#START} or {@link ChangePage#NOW}
+     * @param cursor the previous page's cursor, {@link ChangePage#START} or {@link ChangePage#NOW}
      */
     public CompletableFuture<ChangePage<T>> changes(String cursor) {
         return changes(cursor, ChangeOptions.DEFAULT);
@@ -199,7 +203,7 @@ public final class Bucket<T> {
 
     /** Like {@link #changes(String)}, with a filter, a limit or a wait. */
     public CompletableFuture<ChangePage<T>> changes(String cursor, ChangeOptions options) {
-        // Like strong keys, a feed always reads a majority.
+        // A change feed always reads a majority, so the node rejects quorum headers.
         return ChangeRequests.readPage(
                 client.withoutConsistencyHeaders()::sendLongPoll,
                 name,
@@ -210,8 +214,8 @@ public final class Bucket<T> {
     }
 
     /**
-     * Waits until a key differs from what was seen, and reads it. The bucket needs no feed. Cancel
-     * the result to stop waiting.
+     * Waits until a key differs from a previously read version, and reads it. The bucket needs no
+     * change feed. Cancel the result to stop waiting.
      */
     public CompletableFuture<Versioned<T>> watch(Versioned<T> previous) {
         return ChangeRequests.watch(

@@ -16,7 +16,8 @@ final class Cancellation {
 
     /** Cancels the source once the result no longer needs it. */
     static void propagate(CompletableFuture<?> result, CompletableFuture<?> source) {
-        // Unlike whenComplete, this leaves nothing attached to a result that outlives many sources.
+        // A callback registered directly on the result would leak, because a watch's result
+        // outlives many sources. anyOf unregisters itself when the source completes.
         var unused =
                 CompletableFuture.anyOf(result, source)
                         .whenComplete((value, failure) -> source.cancel(false));

@@ -82,7 +82,7 @@ public final class ChangeOptions {
         return wait;
     }
 
-    /** The parameters, each after an ampersand. */
+    /** The query parameters, in the form {@code &name=value&name=value}. */
     String query() {
         StringBuilder query = new StringBuilder("&wait=" + wait.toMillis() + "ms");
         parameters.forEach(

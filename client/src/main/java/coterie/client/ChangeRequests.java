@@ -29,7 +29,7 @@ final class ChangeRequests {
             String cursor,
             ChangeOptions options,
             Function<DocumentCodec.Entry, Versioned<T>> decode) {
-        // A long cursor does not fit the request line.
+        // The cursor is sent as a header, because it can be too long for the request line.
         Request request =
                 Request.of(
                                 "GET",
@@ -74,7 +74,7 @@ final class ChangeRequests {
         return new ChangePage<>(events, cursor, caughtUp);
     }
 
-    /** Reads a key until it differs from what was seen, or the result is cancelled. */
+    /** Polls a key until it differs from the previous version, or the result is cancelled. */
     static <T> CompletableFuture<Versioned<T>> watch(
             Sender sender,
             Request readRequest,

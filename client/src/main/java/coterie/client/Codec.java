@@ -59,14 +59,14 @@ public record Codec<T>(
         }
     }
 
-    /** A failure names the key, because one request may read many. */
+    /** A failure names the key, because one request may read many keys. */
     T decode(String key, byte[] bytes) {
         try {
             return decoder.apply(bytes);
         } catch (IOException e) {
             throw new UncheckedIOException(decodeFailureMessage(key) + ": " + e, e);
         } catch (RuntimeException e) {
-            // The application may catch its own type of exception.
+            // Not wrapped, so that the application can catch its own exception type.
             e.addSuppressed(new IOException(decodeFailureMessage(key)));
             throw e;
         }

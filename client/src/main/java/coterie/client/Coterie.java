@@ -27,7 +27,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Coterie implements AutoCloseable {
 
-    /** The client waits so much longer than a node, so that the node can report its own timeout. */
+    /**
+     * Added to the node's timeout on the client side, so that the node can report its own timeout
+     * first.
+     */
     private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(2);
 
     private static final List<String> SESSION_HEADERS =
@@ -106,7 +109,7 @@ public final class Coterie implements AutoCloseable {
             return tls(context);
         }
 
-        /** The same as {@link #timeout}. */
+        /** An alias of {@link #timeout}, kept for compatibility. */
         public Builder patience(Duration time) {
             return timeout(time);
         }
@@ -131,7 +134,10 @@ public final class Coterie implements AutoCloseable {
             return this;
         }
 
-        /** Sets how often a request is sent at most, where a retry is safe. The default is 5. */
+        /**
+         * Sets the maximum number of attempts for a request that is safe to retry. The default is
+         * 5.
+         */
         public Builder attempts(int count) {
             attempts = count;
             return this;
@@ -190,13 +196,17 @@ public final class Coterie implements AutoCloseable {
     }
 
     /**
-     * Strong keys are always linearizable, and a node rejects the options of ordinary keys there.
+     * Returns a view without the quorum and session headers, which a node rejects on strong keys,
+     * locks and change feeds.
      */
     Coterie withoutConsistencyHeaders() {
         return withoutHeaders(SESSION_HEADERS).withoutHeaders(QUORUM_HEADERS);
     }
 
-    /** A listing has no session. A majority finds the keys that a session wrote. */
+    /**
+     * Listings do not support sessions, so they default to a majority read, which finds the keys
+     * that a session wrote.
+     */
     Coterie forListing() {
         Map<String, String> currentHeaders = copyOfHeaders();
         if (!"session".equals(currentHeaders.get("Coterie-Consistency"))
@@ -229,7 +239,8 @@ public final class Coterie implements AutoCloseable {
     }
 
     /**
-     * The same client for other members, by the {@code HOST:PORT} that {@code /v1/cluster} gives.
+     * Returns a view of this client that sends to other members, given as the {@code HOST:PORT}
+     * addresses from {@code /v1/cluster}.
      */
     public Coterie at(String... addresses) {
         return new Coterie(dispatcher.withAddresses(addresses), headers, timeout);
@@ -238,8 +249,8 @@ public final class Coterie implements AutoCloseable {
     /**
      * A bucket's ordinary keys.
      *
-     * @param merge makes one value of two that were written concurrently, in whatever order and
-     *     however often
+     * @param merge combines two concurrently written values; it must be commutative, associative
+     *     and idempotent
      */
     public <T> Bucket<T> bucket(String name, Codec<T> codec, BinaryOperator<T> merge) {
         return new Bucket<>(this, name, codec, merge, WriteExpiry.BUCKET_DEFAULT);
@@ -304,7 +315,7 @@ public final class Coterie implements AutoCloseable {
         return Lock.acquire(this, name, owner, ttl, Duration.ZERO, new CompletableFuture<>());
     }
 
-    /** Sends any request of the HTTP API. A problem is returned as a response, not thrown. */
+    /** Sends any request of the HTTP API. An error response is returned, not thrown. */
     public CompletableFuture<Response> send(Request request) {
         return dispatcher.send(request.withDefaults(headers), timeout, Set.of());
     }
@@ -320,8 +331,8 @@ public final class Coterie implements AutoCloseable {
     }
 
     /**
-     * Like {@link #send}, but completes as soon as the headers arrive. The body waits at the node
-     * until it is read, which blocks.
+     * Like {@link #send}, but completes as soon as the headers arrive. The body is streamed on
+     * demand, and reading it blocks.
      */
     public CompletableFuture<Response> open(Request request) {
         return send(request, RequestDispatcher.Mode.STREAMED);

@@ -31,9 +31,7 @@ public final class CoterieException extends RuntimeException {
         return new CoterieException(0, "unreachable", detail, mayHaveApplied, cause);
     }
 
-    /**
-     * @param earlierAttemptMayHaveApplied whether an earlier attempt may have taken effect
-     */
+    /** Converts an error response. */
     static CoterieException of(
             int status, JsonNode problem, boolean isRead, boolean earlierAttemptMayHaveApplied) {
         String code = ProblemCodes.of(problem).orElse("http-" + status);
@@ -43,7 +41,8 @@ public final class CoterieException extends RuntimeException {
                         : status < 500
                                 || code.equals("not-ready")
                                 || code.equals("insufficient-storage");
-        // A condition is judged after the request's id, so its failure speaks for all attempts.
+        // A node checks the request id before the precondition, so a 412 proves that no attempt
+        // took effect.
         boolean mayHaveApplied =
                 !isRead && (!wasNotApplied || (earlierAttemptMayHaveApplied && status != 412));
         String detail =
@@ -51,7 +50,7 @@ public final class CoterieException extends RuntimeException {
         return new CoterieException(status, code, detail, mayHaveApplied, null);
     }
 
-    /** The failure of a future of {@link Coterie#send}. */
+    /** Unwraps the failure of a future returned by {@link Coterie#send}. */
     static CoterieException of(Throwable failure) {
         return failure.getCause() instanceof CoterieException problem
                 ? problem
@@ -81,19 +80,23 @@ public final class CoterieException extends RuntimeException {
     }
 
     /**
-     * The problem code, such as {@code precondition-failed}, or one of the client's own: {@code
-     * unreachable}, {@code closed}, {@code unsupported} or {@code interrupted}.
+     * The problem code, such as {@code precondition-failed}. The client itself can report {@code
+     * unreachable}, {@code closed}, {@code overloaded}, {@code unsupported}, {@code interrupted}
+     * or, for a lock, {@code lost}.
      */
     public String code() {
         return code;
     }
 
-    /** The description for people. Its wording can change. */
+    /** The human-readable description. Its wording can change. */
     public String detail() {
         return detail;
     }
 
-    /** Whether the write may have taken effect, or may yet. Read before you write again then. */
+    /**
+     * Whether the write may have taken effect, or may still do so. If true, read the key before you
+     * write it again.
+     */
     public boolean mayHaveApplied() {
         return mayHaveApplied;
     }

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 final class DocumentCodec {
 
     /**
-     * A value may be longer, and a level deeper within a document, than Jackson takes by default.
+     * Raises Jackson's default limits, because a value can be longer, and embedding it in a
+     * document nests it deeper.
      */
     static final ObjectMapper JSON =
             new ObjectMapper(
@@ -42,15 +43,18 @@ final class DocumentCodec {
 
     private DocumentCodec() {}
 
-    /** A key with its values, which are none if it is absent. */
+    /** A key with its values. The list is empty if the key is absent. */
     record Entry(String key, List<byte[]> values, @Nullable String version) {}
 
-    /** A key as it stands in a document. */
+    /** Escapes a key for use in a JSON document. */
     static String escapeKey(String key) {
         return key.replace("%", "%25");
     }
 
-    /** The entries of a document's one array, such as its siblings. Their keys are left empty. */
+    /**
+     * Reads the entries of the document's only array, such as its siblings. Their keys are left
+     * empty.
+     */
     static List<Versioned<byte[]>> readEntries(byte[] document) {
         List<Versioned<byte[]>> entries = new ArrayList<>();
         try (JsonParser parser = JSON.createParser(document)) {
@@ -116,7 +120,7 @@ final class DocumentCodec {
         return new Entry(key, value == null ? values : List.of(value), version);
     }
 
-    /** With the blanks around it, which are the value's. */
+    /** Includes the surrounding whitespace, which is part of the stored value. */
     private static byte[] readEmbeddedJson(JsonParser parser, byte[] document) throws IOException {
         int from = (int) parser.currentTokenLocation().getByteOffset();
         parser.skipChildren().finishToken();

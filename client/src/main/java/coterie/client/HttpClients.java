@@ -25,12 +25,12 @@ final class HttpClients {
     private static int sharedClientUsers;
 
     /**
-     * Returns a client for these URLs, which is to be released. All that need no TLS share one, so
-     * that clients that are never closed do not pile up connections.
+     * Returns an HTTP client for these URLs, which the caller must {@link #release}. All callers
+     * without TLS share one instance, so that unclosed clients do not accumulate connections.
      */
     static synchronized HttpClient acquire(@Nullable SSLContext tls, List<String> urls) {
-        // HTTP/1.1, because the JDK fails requests beyond a connection's streams instead of
-        // queueing them.
+        // HTTP/1.1, because with HTTP/2 the JDK fails requests beyond a connection's stream limit
+        // instead of queueing them.
         HttpClient.Builder builder =
                 HttpClient.newBuilder()
                         .connectTimeout(CONNECT_TIMEOUT)
@@ -47,14 +47,17 @@ final class HttpClients {
         return sharedPlaintextClient;
     }
 
-    /** It spares a command the reading of the system's CA certificates. */
+    /**
+     * An SSL context that trusts nothing. It avoids loading the system's CA certificates, which
+     * would slow down the start of every CLI command.
+     */
     private static SSLContext emptyContext() {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(new KeyManager[0], new TrustManager[0], null);
             return context;
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every Java has it", e);
+            throw new IllegalStateException("cannot create a TLS context", e);
         }
     }
 
@@ -71,13 +74,13 @@ final class HttpClients {
         try {
             HttpClient.class.getMethod("shutdown").invoke(client);
         } catch (ReflectiveOperationException beforeJava21) {
-            // There, the connections close when the client is garbage collected.
+            // Before Java 21, the connections close when the client is garbage collected.
         }
     }
 
     /**
-     * The JDK takes no host with a _ in its name, as docker compose makes them, and no zone as RFC
-     * 6874 writes it.
+     * Works around two limits of the JDK: it rejects host names with an underscore, which Docker
+     * Compose generates, and IPv6 zone ids in RFC 6874 syntax.
      */
     static URI uri(String url, String target) throws IOException {
         URI uri = URI.create(url.replaceFirst("(\\[[^]]*)%25", "$1%") + target);

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public record KeyPage(List<String> keys, @Nullable String next) {
 
     /**
-     * @param fetchPage reads the page after a key, or the first for null
+     * @param fetchPage reads the page after the given key, or the first page if the key is null
      */
     static Stream<String> stream(Function<@Nullable String, KeyPage> fetchPage) {
         Iterator<String> keys =

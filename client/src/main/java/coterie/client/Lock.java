@@ -10,9 +10,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * An acquired lock. One from {@link LockBuilder#acquire} renews itself until it is released; one
- * from {@link Coterie#lock(String, String, Duration)} expires unless {@link #renew} is called in
- * time. Any holder can be paused past its lease, so write through {@link #fenced}.
+ * An acquired lock. A lock from {@link LockBuilder#acquire} renews itself until it is released. A
+ * lock from {@link Coterie#lock(String, String, Duration)} expires unless {@link #renew} is called
+ * in time. The holder's process can pause until after its lease has expired, so write through
+ * {@link #fenced}.
  */
 public final class Lock implements AutoCloseable {
 
@@ -28,7 +29,8 @@ public final class Lock implements AutoCloseable {
     private final AtomicBoolean hasEnded = new AtomicBoolean();
 
     /**
-     * When the last successful request was sent. The cluster counts the lease from a later time.
+     * When the last successful acquire or renew request was sent. This is conservative, because the
+     * cluster starts the lease later.
      */
     private volatile long leasedAtNanos;
 
@@ -41,8 +43,8 @@ public final class Lock implements AutoCloseable {
     }
 
     /**
-     * @param wait at most what a node allows
-     * @param abandoned ends the wait when it completes
+     * @param wait must not exceed the maximum wait that a node allows
+     * @param abandoned cancels the wait when it completes
      */
     static CompletableFuture<Lock> acquire(
             Coterie client,
@@ -84,13 +86,17 @@ public final class Lock implements AutoCloseable {
         return token;
     }
 
-    /** A client whose requests to strong keys are rejected once a later holder has touched them. */
+    /**
+     * Returns a client that sends this lock's fencing token. A strong key rejects its requests once
+     * a later holder has accessed that key with a higher token.
+     */
     public Coterie fenced() {
         return client.with(FENCING_TOKEN_HEADER, name + "=" + token);
     }
 
     /**
-     * Whether the lock is neither released nor lost, and its lease has not run out by this clock.
+     * Whether the lock is neither released nor lost, and its lease has not expired by the local
+     * clock.
      */
     public boolean isHeld() {
         return !hasEnded.get() && !remainingLease().isNegative();
@@ -117,7 +123,8 @@ public final class Lock implements AutoCloseable {
     }
 
     /**
-     * Starts the renewals. After a long wait, the lease must be confirmed before it is relied on.
+     * Starts automatic renewal. If acquiring took more than a renewal interval, the lease may have
+     * expired, so it is renewed first.
      */
     CompletableFuture<Lock> startRenewals(Consumer<CoterieException> onLoss) {
         boolean isRenewalNotYetDue = remainingLease().compareTo(ttl.minus(renewalInterval())) > 0;
@@ -133,7 +140,10 @@ public final class Lock implements AutoCloseable {
         return ttl.dividedBy(RENEWALS_PER_TTL);
     }
 
-    /** An attempt is short, so that a frozen node leaves time to try another one. */
+    /**
+     * Each attempt has a short timeout, so that an unresponsive node leaves time to try another
+     * node.
+     */
     private void renewAfter(Duration pause, Consumer<CoterieException> onLoss) {
         var unused =
                 Threads.schedule(

@@ -30,19 +30,25 @@ public final class LockBuilder {
         this.name = name;
     }
 
-    /** Sets the name that other clients see as the holder. The default has the process id. */
+    /** Sets the name that other clients see as the holder. The default contains the process id. */
     public LockBuilder owner(String text) {
         owner = text;
         return this;
     }
 
-    /** Sets how long the lock outlives a holder that died, from 1 s to 1 h. The default is 10 s. */
+    /**
+     * Sets the lease duration, after which the lock of a crashed holder expires: from 1 s to 1 h.
+     * The default is 10 s.
+     */
     public LockBuilder ttl(Duration time) {
         ttl = time;
         return this;
     }
 
-    /** Sets how long to wait for another holder. By default, the request does not wait. */
+    /**
+     * Sets how long to wait for the current holder to release the lock. By default, the request
+     * does not wait.
+     */
     public LockBuilder waitUpTo(Duration time) {
         if (time.isNegative()) {
             throw new IllegalArgumentException(
@@ -69,7 +75,8 @@ public final class LockBuilder {
                 acquireWithin(owner, ttl, wait, abandoned)
                         .thenCompose(lock -> lock.startRenewals(callback));
         CompletableFuture<Lock> result = acquired.copy();
-        // A lock that nobody waits for any more would otherwise be renewed indefinitely.
+        // If the caller cancels or times out, the lock must be released, or it would be renewed
+        // indefinitely.
         var unused =
                 result.exceptionallyCompose(failure -> {
                     abandoned.complete(null);

@@ -15,7 +15,8 @@ public final class MapBucket {
             new Codec<>(
                     "application/vnd.coterie.map+json",
                     map -> {
-                        throw new UnsupportedOperationException("a map is updated, not written");
+                        throw new UnsupportedOperationException(
+                                "a map cannot be written as a value; use update()");
                     },
                     MapValue::decode);
 
@@ -24,7 +25,8 @@ public final class MapBucket {
 
     MapBucket(Coterie client, String name) {
         this.client = client;
-        // A map has no siblings but plain values, which cannot be decoded.
+        // The merge function is never used: a map's only possible siblings are plain values, which
+        // fail to decode.
         this.bucket = client.bucket(name, CODEC, (first, second) -> first);
     }
 

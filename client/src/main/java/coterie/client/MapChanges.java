@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes of one atomic update of a map. Removals apply first, in whatever order they are
- * named. Not thread-safe.
+ * The changes of one atomic update of a map. Removals are applied before the other changes,
+ * regardless of the order of the calls. Not thread-safe.
  */
 public final class MapChanges {
 
@@ -64,12 +64,15 @@ public final class MapChanges {
         return append(json, "disable", field);
     }
 
-    /** Removes the fields of this name. What is updated concurrently stays. */
+    /** Removes the fields with this name. Concurrent updates to them survive. */
     public MapChanges clear(String field) {
         return append(json, "clear", field);
     }
 
-    /** Limits the removals to what this read has seen, instead of what the cluster has now. */
+    /**
+     * Limits the removals to the state that this read returned, instead of the cluster's current
+     * state.
+     */
     public MapChanges seen(Versioned<MapValue> read) {
         if (read.version() == null) {
             throw new IllegalArgumentException(
@@ -80,8 +83,8 @@ public final class MapChanges {
     }
 
     /**
-     * Makes the increments count once, so that the client retries the update after an unknown
-     * outcome. A key takes about five such updates per second.
+     * Makes the increments idempotent, so that the client retries the update after an unknown
+     * outcome. A key supports about five such updates per second.
      */
     public MapChanges once() {
         return once(UUID.randomUUID().toString());

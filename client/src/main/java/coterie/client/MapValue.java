@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The fields of a map, sorted by name. A field that is missing counts as zero, empty or disabled.
  *
- * @param counters exact, because a sum can exceed 64 bits
+ * @param counters of arbitrary precision, because a sum can exceed 64 bits
  */
 public record MapValue(
         Map<String, BigInteger> counters,
@@ -26,7 +26,7 @@ public record MapValue(
         Map<String, JsonNode> registers,
         Set<String> flags) {
 
-    /** What a key without a value has. */
+    /** The map of a key that has no value. */
     public static final MapValue EMPTY = new MapValue(Map.of(), Map.of(), Map.of(), Set.of());
 
     private static final List<String> SECTIONS = List.of("counters", "sets", "registers", "flags");

@@ -65,7 +65,10 @@ public final class Options {
         return with("Coterie-Quorum", "sloppy");
     }
 
-    /** Makes each read see everything that was read or written in a session before. */
+    /**
+     * Enables session consistency: each read sees everything that earlier requests with this option
+     * have read or written.
+     */
     public Options session() {
         return with("Coterie-Consistency", "session");
     }

@@ -7,8 +7,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the keys of a bucket page by page. A page is repeated only after its node has reported
- * its end. A request that timed out could still run later, and delete keys written after this call.
+ * Deletes the keys of a bucket page by page. A page is retried only after the node has reported
+ * that the attempt ended. A request that timed out could still run later, and delete keys written
+ * after this call.
  */
 final class PrefixDelete {
 
@@ -47,7 +48,7 @@ final class PrefixDelete {
         return result;
     }
 
-    /** A chain of composed futures would grow with the number of pages. */
+    /** Uses callbacks, because a chain of composed futures would grow with the number of pages. */
     private void deletePage() {
         var unused =
                 send.apply(Request.of("DELETE", cursor.target()))

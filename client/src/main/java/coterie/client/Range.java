@@ -5,11 +5,10 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 
 /**
- * Selects the keys of a range read. Ranges are immutable, and their bounds are whole keys.
+ * Selects the keys of a range read. Ranges are immutable, and their bounds are full keys, including
+ * the prefix.
  *
- * <pre>{@code
- * orders.range(Range.prefix("ann/").reverse().limit(20));
- * }</pre>
+ * <pre>{@code orders.range(Range.prefix("ann/").reverse().limit(20)); }</pre>
  */
 public final class Range {
 
@@ -56,7 +55,10 @@ public final class Range {
         return with("limit", Integer.toString(keys));
     }
 
-    /** The rest of the range after a page's {@code next}, which is already in document form. */
+    /**
+     * Returns the rest of the range after a page's {@code next} key, which the node has already
+     * escaped.
+     */
     Range remainderAfter(String next) {
         return with(parameters.containsKey("reverse") ? "before" : "after", next);
     }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param target the escaped path and query
  */
-@SuppressWarnings("ArrayRecordComponent") // compared by nobody
+@SuppressWarnings("ArrayRecordComponent") // records of this type are never compared
 public record Request(String method, String target, Map<String, String> headers, byte[] body) {
 
     /** Returns a request without headers or a body. */
@@ -20,7 +20,7 @@ public record Request(String method, String target, Map<String, String> headers,
         return new Request(method, target, Map.of(), new byte[0]);
     }
 
-    /** With a header, unless its value is null. */
+    /** Returns this request with an added header, or unchanged if the value is null. */
     public Request with(String header, @Nullable String value) {
         return value == null ? this : withDefaults(Map.of(header, value));
     }
@@ -41,7 +41,6 @@ public record Request(String method, String target, Map<String, String> headers,
         return method.equals("GET") || method.equals("HEAD") || target.equals("/v1/snapshot");
     }
 
-    /** Whether sending it again does no harm. */
     boolean isIdempotent() {
         return isRead()
                 || (method.equals("PATCH")
@@ -53,7 +52,7 @@ public record Request(String method, String target, Map<String, String> headers,
                         && headers.containsKey("Coterie-Request-Id"));
     }
 
-    /** A name or key as a part of a target. */
+    /** Percent-encodes a name or key for use in a path or query. */
     static String escape(String text) {
         requireEncodable(text);
         return URLEncoder.encode(text, UTF_8).replace("+", "%20").replace(".", "%2E");
@@ -65,7 +64,7 @@ public record Request(String method, String target, Map<String, String> headers,
         }
     }
 
-    /** Without the headers, one of which may be the token. */
+    /** Omits the headers, because they may contain the access token. */
     @Override
     public String toString() {
         return method + " " + target;

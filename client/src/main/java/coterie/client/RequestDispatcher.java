@@ -30,37 +30,43 @@ import org.jspecify.annotations.Nullable;
 /** Sends requests to the nodes in rotation, and retries them where that is safe. */
 final class RequestDispatcher {
 
-    /** How a request differs from the usual one. */
+    /** Flags that change how a request is sent or retried. */
     enum Mode {
-        /** Its response is returned as soon as the headers arrive. */
+        /** The response is returned as soon as the headers arrive. */
         STREAMED,
-        /** It may have been sent before, so no failure means that nothing was done. */
+        /**
+         * The request may have been sent before, so it may have taken effect even if this call
+         * fails.
+         */
         SENT_BEFORE,
-        /** It changes nothing, although its method says otherwise. */
+        /** The request changes nothing, although its HTTP method is that of a write. */
         READ_ONLY,
-        /** It has a connection of its own, because it waits at the node or is urgent. */
+        /** The request bypasses the connection limit, because it is a long poll or is urgent. */
         UNQUEUED
     }
 
     /** How long a node that did not respond is skipped. */
     private static final Duration FAILED_NODE_SKIP_DURATION = Duration.ofSeconds(5);
 
-    /** Half of the time for which the cluster remembers a request's id. */
+    /**
+     * How long a request is retried at most: half of the time for which the cluster deduplicates
+     * request ids.
+     */
     private static final Duration MAX_RETRY_WINDOW = Duration.ofMinutes(5);
 
     /** A request fails rather than wait longer for a {@code Retry-After}. */
     private static final Duration MAX_RETRY_AFTER = Duration.ofMinutes(1);
 
-    /** A long body gets a millisecond more for so many bytes. */
+    /** The timeout grows by one millisecond per this many bytes of request body. */
     private static final int MIN_UPLOAD_BYTES_PER_MILLI = 64;
 
-    /** For so long after a response, a node is not probed again. */
+    /** A node that has responded within this interval is not probed. */
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
 
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
     private static final Request PROBE = Request.of("GET", "/health/live");
 
-    /** What is known of one node. */
+    /** The load and health of one node. */
     private static final class Node {
         private final String url;
         private final AtomicInteger inFlight = new AtomicInteger();
@@ -125,7 +131,7 @@ final class RequestDispatcher {
         byte[] body = request.body();
         HttpRequest.Builder builder =
                 HttpRequest.newBuilder(URI.create("http://node" + request.target()));
-        // The publisher of arrays would copy all of a long body at once.
+        // BodyPublishers.ofByteArray would copy a large body all at once.
         builder.method(
                 request.method(),
                 body.length == 0
@@ -141,7 +147,7 @@ final class RequestDispatcher {
         return nanos - System.nanoTime() > 0;
     }
 
-    /** One request through all its attempts. One thread at a time uses it. */
+    /** The state of one request across all its attempts. Only one thread uses it at a time. */
     private final class Call {
 
         private final Request request;
@@ -165,7 +171,8 @@ final class RequestDispatcher {
             this.modes = modes;
             this.isRead = request.isRead() || modes.contains(Mode.READ_ONLY);
             this.mayHaveApplied = modes.contains(Mode.SENT_BEFORE);
-            // A write runs to its end, because aborting it would only leave its outcome unknown.
+            // Only reads and unqueued requests are aborted on cancellation. Aborting another write
+            // would just leave its outcome unknown.
             if (isRead || modes.contains(Mode.UNQUEUED)) {
                 var unused = result.whenComplete((response, failure) -> abort.complete(null));
             }
@@ -211,7 +218,11 @@ final class RequestDispatcher {
             }
         }
 
-        /** A frozen node must not occupy more than its share of the connections. */
+        /**
+         * Picks the next node in rotation. It prefers nodes that have not failed recently and use
+         * less than their share of the connections, so that an unresponsive node cannot occupy them
+         * all.
+         */
         private Node nextNode() {
             int connectionsPerNode = (transport.maxConnections() + nodes.size() - 1) / nodes.size();
             for (int skipped = 0; true; skipped++) {
@@ -252,7 +263,10 @@ final class RequestDispatcher {
             }
         }
 
-        /** A write that a frozen node has received cannot be sent to the next node. */
+        /**
+         * Non-idempotent writes are preceded by a probe, because once an unresponsive node has
+         * received one, it cannot be retried on another node.
+         */
         private boolean needsProbe(Node node) {
             return probesBeforeWrites
                     && attemptsMade < Math.min(maxAttempts, nodes.size())
@@ -287,7 +301,7 @@ final class RequestDispatcher {
             if (CoterieException.isTransient(response.status())
                     && recordFailureAndCheckRetry(response.problem())
                     && wait.compareTo(MAX_RETRY_AFTER) <= 0) {
-                // It concerns this node, so another one may be tried sooner.
+                // Retry-After applies only to this node, so another node may be tried sooner.
                 Duration pause = RetryPauses.afterFailure(attemptsMade);
                 if (!wait.isZero()) {
                     retryAfterNanos.put(node, System.nanoTime() + wait.plus(pause).toNanos());
@@ -341,7 +355,10 @@ final class RequestDispatcher {
             var unused = Threads.schedule(pause, this::enqueue);
         }
 
-        /** Wrapped, so that every stage of the future sees the same kind of failure. */
+        /**
+         * Wraps the failure in a CompletionException, so that the future and its dependent stages
+         * report the same exception type.
+         */
         private void fail(Throwable failure) {
             Threads.CALLBACKS.execute(
                     () -> result.completeExceptionally(new CompletionException(failure)));

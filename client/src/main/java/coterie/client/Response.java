@@ -25,10 +25,6 @@ public final class Response {
     private byte @Nullable [] body;
     private volatile boolean hasStalled;
 
-    /**
-     * @param earlierAttemptMayHaveApplied whether an earlier sending of the request may have taken
-     *     effect
-     */
     Response(
             HttpResponse<InputStream> httpResponse,
             Duration timeout,
@@ -63,7 +59,7 @@ public final class Response {
             if (length >= 0) {
                 in.readFully(bytes);
             }
-            // A stream that is closed before its end takes the connection with it.
+            // Reads to the end, because closing the stream earlier would also close the connection.
             in.transferTo(OutputStream.nullOutputStream());
             body = bytes;
             return bytes;
@@ -135,19 +131,20 @@ public final class Response {
     }
 
     /**
-     * This response, unless it is a problem.
+     * Returns this response if it is not an error.
      *
-     * @throws CoterieException where it is one
+     * @throws CoterieException if it is an error
      */
     public Response successful() {
-        // Nodes never redirect, so a request that a proxy redirects has not reached one.
+        // Nodes never redirect, so a redirect comes from a proxy and means that the request did not
+        // reach a node.
         if (status() > 300 && status() != 304) {
             throw problem();
         }
         return this;
     }
 
-    /** Whether Coterie itself, and no proxy before it, says that there is nothing. */
+    /** Whether this is a 404 from Coterie itself, and not from a proxy. */
     boolean isAbsent() {
         return status() == 404 && problem().code().equals("not-found");
     }

@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 /** The pauses between attempts. They are random, so that clients do not retry together. */
 final class RetryPauses {
 
-    /** With the pauses below, a key must be contended for about half a minute. */
+    /** With the pauses below, this allows about half a minute of contention. */
     private static final int MAX_CONFLICTS = 64;
 
     private RetryPauses() {}
@@ -19,7 +19,7 @@ final class RetryPauses {
         return Duration.ofMillis(ThreadLocalRandom.current().nextLong(maxMillis / 2, maxMillis));
     }
 
-    /** Repeats a read-modify-write while other writers change its keys first. */
+    /** Retries a read-modify-write operation while it fails because of concurrent writes. */
     static <T> CompletableFuture<T> retryConflicts(Supplier<CompletableFuture<T>> attempt) {
         return retryConflicts(attempt, 0);
     }

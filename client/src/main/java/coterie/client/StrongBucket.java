@@ -73,7 +73,8 @@ public final class StrongBucket<T> {
     }
 
     /**
-     * Reads when a key's value expires. The result is empty if it does not, or there is no value.
+     * Reads the expiry time of a key's value. The result is empty if the value never expires, or
+     * there is no value.
      */
     public CompletableFuture<Optional<Instant>> expiresAt(String key) {
         return Cancellation.map(client.send(request("GET", key)), WriteExpiry::reportedExpiry);
@@ -92,7 +93,7 @@ public final class StrongBucket<T> {
                                 response));
     }
 
-    /** Reads the keys at one moment; the list is in their order. */
+    /** Reads the keys atomically. The results are in the order of the keys. */
     public CompletableFuture<List<Versioned<T>>> snapshot(String... keys) {
         return snapshot(client, Stream.of(keys).map(this::key).toList())
                 .thenApply(entries ->
@@ -139,7 +140,8 @@ public final class StrongBucket<T> {
     }
 
     /**
-     * Writes if the key is as it was seen; else it fails with the code {@code precondition-failed}.
+     * Writes if the key still has the previously read version. Otherwise fails with the code {@code
+     * precondition-failed}.
      */
     public CompletableFuture<Versioned<T>> put(Versioned<T> previous, T value) {
         return write(conditionalRequest("PUT", previous), previous.key(), value);
@@ -150,14 +152,14 @@ public final class StrongBucket<T> {
         return write(request("DELETE", key), key, null);
     }
 
-    /** Deletes if the key is as it was seen. */
+    /** Deletes if the key still has the previously read version. */
     public CompletableFuture<Versioned<T>> delete(Versioned<T> previous) {
         return write(conditionalRequest("DELETE", previous), previous.key(), null);
     }
 
     /**
-     * Changes the value atomically. If another writer comes first, it pauses and runs the function
-     * again, for about half a minute.
+     * Changes the value atomically. After a conflicting write, it backs off and runs the function
+     * again, for up to about half a minute.
      */
     public CompletableFuture<Versioned<T>> update(String key, Function<Optional<T>, T> change) {
         return RetryPauses.retryConflicts(
@@ -205,7 +207,7 @@ public final class StrongBucket<T> {
      * Reads a page of the bucket's change feed. It fails with the code {@code cursor-expired} if
      * the consumer has to discard its copy and start again.
      *
-     * @param cursor that of the previous page, {@link ChangePage#START} or {@link ChangePage#NOW}
+     * @param cursor the previous page's cursor, {@link ChangePage#START} or {@link ChangePage#NOW}
      */
     public CompletableFuture<ChangePage<T>> changes(String cursor) {
         return changes(cursor, ChangeOptions.DEFAULT);
@@ -218,8 +220,8 @@ public final class StrongBucket<T> {
     }
 
     /**
-     * Waits until a key differs from what was seen, and reads it. The bucket needs no feed. Cancel
-     * the result to stop waiting.
+     * Waits until a key differs from a previously read version, and reads it. The bucket needs no
+     * change feed. Cancel the result to stop waiting.
      */
     public CompletableFuture<Versioned<T>> watch(Versioned<T> previous) {
         return ChangeRequests.watch(
@@ -271,7 +273,7 @@ public final class StrongBucket<T> {
     }
 
     private Versioned<T> versioned(String key, @Nullable T value, Response response) {
-        // A proxy may have put W/ before the tag.
+        // A proxy may have turned the ETag into a weak one, with the prefix W/.
         String tag = response.header("ETag");
         return new Versioned<>(
                 key, Optional.ofNullable(value), tag == null ? null : tag.replaceAll("^W/|\"", ""));

@@ -19,14 +19,17 @@ final class Threads {
     private static final int PARALLELISM = Math.max(4, Runtime.getRuntime().availableProcessors());
 
     /**
-     * Runs the application's callbacks. A callback may wait for another future, because this kind
-     * of pool then adds a thread.
+     * Runs the application's callbacks. A callback may block on another future, because a
+     * ForkJoinPool then adds a thread.
      */
     static final Executor CALLBACKS =
             new ForkJoinPool(
                     PARALLELISM, ForkJoinPool.defaultForkJoinWorkerThreadFactory, null, true);
 
-    /** Runs the tasks of the JDK's HTTP clients, of which each connection has only a few. */
+    /**
+     * Runs the internal tasks of the JDK's HTTP clients. Its queue stays short, because each
+     * connection has only a few tasks.
+     */
     static final Executor HTTP = httpPool();
 
     private static final ScheduledThreadPoolExecutor TIMER = timer();

@@ -22,12 +22,12 @@ public final class Transaction {
         this.client = client;
     }
 
-    /** Adds a write of a key that must still be as it was seen. */
+    /** Adds a write of a key that must still have the previously read version. */
     public <T> Transaction put(StrongBucket<T> bucket, Versioned<T> previous, T value) {
         return write(bucket, previous, bucket.codec().encode(value));
     }
 
-    /** Adds a delete of a key that must still be as it was seen. */
+    /** Adds a delete of a key that must still have the previously read version. */
     public <T> Transaction delete(StrongBucket<T> bucket, Versioned<T> previous) {
         return write(bucket, previous, null);
     }
@@ -46,7 +46,7 @@ public final class Transaction {
         return this;
     }
 
-    /** Adds a key that is not written, but must still be as it was seen. */
+    /** Adds a key that is not written, but must still have the previously read version. */
     public <T> Transaction check(StrongBucket<T> bucket, Versioned<T> previous) {
         addEntry(bucket, previous);
         return this;
@@ -61,8 +61,8 @@ public final class Transaction {
     }
 
     /**
-     * Returns the version of all that it wrote. For ten minutes it may be called again, and has the
-     * same outcome.
+     * Commits the transaction, and returns the new version of the written keys. A repeated call
+     * within ten minutes has the same outcome.
      */
     public CompletableFuture<String> commit() {
         Request request =

@@ -17,7 +17,10 @@ public final class TransactionScope {
     private final Map<StrongKey<?>, Versioned<byte[]>> readSet = new LinkedHashMap<>();
     private final Map<StrongKey<?>, Optional<byte[]>> writeSet = new HashMap<>();
 
-    /** The view through which each key was written. Equal keys may differ in their expiry. */
+    /**
+     * The bucket view through which each key was written. It is tracked separately, because equal
+     * keys can come from views with different expiry settings.
+     */
     private final Map<StrongKey<?>, StrongBucket<?>> bucketsByKey = new HashMap<>();
 
     private boolean isOpen = true;
@@ -30,7 +33,8 @@ public final class TransactionScope {
 
     static CompletableFuture<Void> attempt(
             Coterie client, List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body) {
-        // A snapshot takes no fencing token. The commit has it, and fails if a key has changed.
+        // A snapshot does not accept a fencing token. The commit carries the token, and fails if a
+        // key has changed.
         return StrongBucket.snapshot(
                         client.withoutHeaders(List.of(Lock.FENCING_TOKEN_HEADER)), keys)
                 .thenCompose(snapshot -> {

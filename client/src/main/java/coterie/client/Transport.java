@@ -19,8 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Performs HTTP exchanges on a bounded pool of threads, which also bounds the connections. The
- * JDK's {@code sendAsync} bounds neither: on two cores, Java 17 starts a thread for each response.
+ * Performs HTTP exchanges on a bounded thread pool, which also limits the number of connections.
+ * The JDK's {@code sendAsync} limits neither threads nor connections: on two cores, Java 17 starts
+ * a thread for each response.
  */
 final class Transport {
 
@@ -102,7 +103,7 @@ final class Transport {
         private final Thread thread = Thread.currentThread();
         private boolean isArmed = true;
 
-        @SuppressWarnings("Interruption") // the thread is the transport's own
+        @SuppressWarnings("Interruption") // only this transport's worker threads are interrupted
         synchronized void interrupt() {
             if (isArmed) {
                 thread.interrupt();

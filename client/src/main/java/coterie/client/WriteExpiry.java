@@ -43,8 +43,8 @@ record WriteExpiry(@Nullable String ttl, @Nullable Instant expiresAt) {
     }
 
     /**
-     * Returns the response to a write, unless it has failed or lost its expiry. A node of version
-     * 0.2.0 ignores the headers without an error.
+     * Returns the response to a write, or throws if the write failed or was stored without its
+     * expiry. A node of version 0.2.0 silently ignores the expiry headers.
      */
     Response requireExpiryApplied(Response response) {
         if (parseHeader(response.successful()).isEmpty()
@@ -64,7 +64,9 @@ record WriteExpiry(@Nullable String ttl, @Nullable Instant expiresAt) {
         return Optional.ofNullable(response.header(HEADER)).map(Instant::parse);
     }
 
-    /** The expiry that a read or a touch reports. Of siblings, it is that of the last to expire. */
+    /**
+     * The expiry that a read or a touch reports. If there are siblings, the latest expiry counts.
+     */
     static Optional<Instant> reportedExpiry(Response response) {
         if (response.status() != 300) {
             return response.isAbsent() ? Optional.empty() : parseHeader(response.successful());

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The client against mock nodes that fail in chosen ways. */
+/**
+ * Tests the client's connection limits, retries and lock renewal against mock nodes that stall or
+ * fail.
+ */
 @Timeout(60)
 class ClientDispatchTest {
 
@@ -79,7 +82,8 @@ class ClientDispatchTest {
                     .toList()
                     .forEach(CompletableFuture::join);
         }
-        // A connection returns to the pool a moment after its response.
+        // The bound is loose, because a connection returns to the pool shortly after its response,
+        // so a few extra ones may be opened.
         assertThat(ports).hasSizeLessThan(20);
     }
 

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Feeds, watches and lock waits against a socket that the test serves. */
+/**
+ * Tests change feeds, watches and lock waits against a server socket on which the test plays the
+ * node.
+ */
 @Timeout(60)
 class LongPollTest {
     private static final String PAGE =

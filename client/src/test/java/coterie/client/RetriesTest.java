@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What is sent again, against a server that answers as it is told. */
+/** The client's retry rules, against a server with scripted responses. */
 class RetriesTest {
 
     private final Queue<String> scriptedResponses = new ConcurrentLinkedQueue<>();
@@ -43,7 +43,10 @@ class RetriesTest {
         server.stop(0);
     }
 
-    /** An answer is a status, a code and perhaps an outcome, or what becomes of the connection. */
+    /**
+     * A script entry is "STATUS CODE [OUTCOME]", "stalls" (never sends the body) or "breaks"
+     * (closes the connection).
+     */
     private void respond(HttpExchange exchange) throws IOException {
         exchange.getRequestBody().readAllBytes();
         requestIds.add(String.valueOf(exchange.getRequestHeaders().getFirst("Coterie-Request-Id")));

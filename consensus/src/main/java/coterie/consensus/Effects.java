@@ -16,12 +16,10 @@ import java.util.List;
  */
 public record Effects(List<LogState.Write> writes, AfterPersist afterPersist) {
 
-    /** Copies. */
     public Effects {
         writes = List.copyOf(writes);
     }
 
-    /** Whether there is nothing to do. */
     public boolean isEmpty() {
         return writes.isEmpty() && afterPersist.isEmpty();
     }
@@ -37,14 +35,12 @@ public record Effects(List<LogState.Write> writes, AfterPersist afterPersist) {
     public record AfterPersist(
             List<Send> sends, List<LogNotification> notifications, List<Enum<?>> events) {
 
-        /** Copies. */
         public AfterPersist {
             sends = List.copyOf(sends);
             notifications = List.copyOf(notifications);
             events = List.copyOf(events);
         }
 
-        /** Whether there is nothing to do. */
         public boolean isEmpty() {
             return sends.isEmpty() && notifications.isEmpty() && events.isEmpty();
         }

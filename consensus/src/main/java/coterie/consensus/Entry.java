@@ -3,13 +3,12 @@ package coterie.consensus;
 /** An entry of the replicated log, which occupies one slot. */
 public sealed interface Entry {
 
-    /** What it costs in a batch beside its bytes. */
+    /** The estimated size of an entry in a message, excluding its payload. */
     int OVERHEAD_BYTES = 64;
 
-    /** Which proposal it is. */
     ProposalId id();
 
-    /** About how many bytes it takes to send. */
+    /** Returns the approximate size of this entry in a message. */
     int sizeBytes();
 
     /**

@@ -13,17 +13,17 @@ import java.util.Comparator;
  */
 public record Generation(long number, long salt) implements Comparable<Generation> {
 
-    /** That of a node that has not heard of any: it is about to join. */
+    /** The generation of a joining node, which has not received the log yet. */
     public static final Generation NONE = new Generation(0, 0);
 
-    /** The founders'. */
+    /** The generation at bootstrap. */
     public static final Generation FIRST = new Generation(1, 0);
 
     private static final Comparator<Generation> ORDER =
             Comparator.comparingLong(Generation::number).thenComparingLong(Generation::salt);
 
     /**
-     * @throws IllegalArgumentException where the number is below 0
+     * @throws IllegalArgumentException if the number is negative
      */
     public Generation {
         if (number < 0) {
@@ -31,23 +31,20 @@ public record Generation(long number, long salt) implements Comparable<Generatio
         }
     }
 
-    /** The one that comes of a recovery. */
+    /** Returns the generation that a forced recovery starts. */
     public Generation next(long newSalt) {
         return new Generation(Math.addExact(number, 1), newSalt);
     }
 
-    /** Whether this one was before the other. */
     public boolean isBefore(Generation other) {
         return compareTo(other) < 0;
     }
 
-    /** Orders the older first. */
     @Override
     public int compareTo(Generation other) {
         return ORDER.compare(this, other);
     }
 
-    /** The number, and the salt where there is one. */
     @Override
     public String toString() {
         return salt == 0 ? Long.toString(number) : number + "~" + Long.toHexString(salt);

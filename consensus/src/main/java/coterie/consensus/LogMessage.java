@@ -7,13 +7,19 @@ import org.jspecify.annotations.Nullable;
  * to the protocol.
  */
 public interface LogMessage {
-    /** The sender's; a message of another one is not listened to. */
+    /**
+     * Returns the sender's generation. The consensus protocol only receives messages of its own
+     * generation.
+     */
     Generation generation();
 
-    /** Whether it asks for a vote; who may have forgotten how it voted must not answer. */
+    /**
+     * Whether the message requests a vote. A node that may have lost its earlier votes must not
+     * respond to such a message.
+     */
     boolean isVoteRequest();
 
-    /** What it brings in place of all that its receiver knows, or null. */
+    /** Returns the snapshot that replaces the receiver's log, or null if the message has none. */
     default @Nullable Snapshot snapshot() {
         return null;
     }

@@ -7,14 +7,14 @@ package coterie.consensus;
  */
 public record LogSlot(long number) implements Comparable<LogSlot> {
 
-    /** Where the founding state stands. */
+    /** The slot of the initial state, before any entry. */
     public static final LogSlot ZERO = new LogSlot(0);
 
-    /** Where the first entry stands: the one that admits the founders. */
+    /** The slot of the first entry, which admits the initial members as voters. */
     public static final LogSlot FIRST = new LogSlot(1);
 
     /**
-     * @throws IllegalArgumentException where the number is below 0
+     * @throws IllegalArgumentException if the number is negative
      */
     public LogSlot {
         if (number < 0) {
@@ -22,32 +22,26 @@ public record LogSlot(long number) implements Comparable<LogSlot> {
         }
     }
 
-    /** The slot after this one. */
     public LogSlot next() {
         return plus(1);
     }
 
     /**
-     * The slot so many further on.
-     *
-     * @throws ArithmeticException past the last number
+     * @throws ArithmeticException on overflow
      */
     public LogSlot plus(long slots) {
         return new LogSlot(Math.addExact(number, slots));
     }
 
-    /** Whether this slot is before the other. */
     public boolean isBefore(LogSlot other) {
         return number < other.number;
     }
 
-    /** Orders the earlier first. */
     @Override
     public int compareTo(LogSlot other) {
         return Long.compare(number, other.number);
     }
 
-    /** The number itself. */
     @Override
     public String toString() {
         return Long.toString(number);

@@ -6,15 +6,18 @@ package coterie.consensus;
  */
 public interface LogState {
 
-    /** What came before the entries. */
+    /** Returns the snapshot on which the stored entries build. */
     Snapshot snapshot();
 
-    /** Which life of the log it is of; {@link Generation#NONE} if it has not heard of any. */
+    /**
+     * Returns the log's generation, or {@link Generation#NONE} if the node has not received the log
+     * yet.
+     */
     default Generation generation() {
         return snapshot().generation();
     }
 
-    /** What is on disk once this has been stored. */
+    /** Returns the state after the write has been applied. */
     LogState with(Write write);
 
     /**

@@ -18,7 +18,7 @@ import java.util.Comparator;
 public record ProposalId(NodeId proposer, long number, LogSlot createdAfter)
         implements Comparable<ProposalId> {
 
-    /** An entry that is chosen more slots after its birth has no effect. */
+    /** An entry has no effect if it is chosen more than this many slots after its creation. */
     public static final int WINDOW_SLOTS = 256;
 
     private static final Comparator<ProposalId> ORDER =
@@ -26,18 +26,18 @@ public record ProposalId(NodeId proposer, long number, LogSlot createdAfter)
                     .thenComparingLong(ProposalId::number)
                     .thenComparing(ProposalId::createdAfter);
 
-    /** The last slot at which it counts. */
+    /** Returns the last slot in which the proposal can take effect. */
     public LogSlot lastValidSlot() {
         return createdAfter.plus(WINDOW_SLOTS);
     }
 
-    /** Orders by proposer, then by number: for maps, it means nothing. */
+    /** An arbitrary but stable order, for sorted maps. */
     @Override
     public int compareTo(ProposalId other) {
         return ORDER.compare(this, other);
     }
 
-    /** As {@code n1/7f3a}. */
+    /** For example, {@code n1/7f3a}. */
     @Override
     public String toString() {
         return proposer + "/" + Long.toHexString(number);

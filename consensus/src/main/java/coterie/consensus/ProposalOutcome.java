@@ -3,7 +3,6 @@ package coterie.consensus;
 /** The outcome of a proposal, as reported to the node that proposed it. */
 public sealed interface ProposalOutcome extends LogNotification {
 
-    /** Which. */
     ProposalId id();
 
     /** The proposal was chosen, and every member applies it at this slot. */
@@ -20,9 +19,9 @@ public sealed interface ProposalOutcome extends LogNotification {
 
     /** The reason why a proposal was never sent. */
     enum Cause {
-        /** Too many are waiting. */
+        /** Too many proposals are pending. */
         FULL,
-        /** Nobody was found in time who could have proposed it. */
+        /** No leader was found before the timeout. */
         NO_LEADER
     }
 }

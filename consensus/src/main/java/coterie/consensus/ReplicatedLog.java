@@ -13,70 +13,74 @@ import org.jspecify.annotations.Nullable;
  */
 public interface ReplicatedLog {
 
-    /** How often it is to be told the time. */
+    /** Returns the interval at which {@link #tick} must be called. */
     long tickIntervalNanos();
 
-    /** Whether it waits for nothing but heartbeats, so that every fifth tick is enough. */
+    /** Whether only heartbeats are due, in which case the caller may tick five times less often. */
     boolean isIdle(long nowNanos);
 
-    /** Time has passed. */
+    /** Runs the timeouts, retries and heartbeats that are due. */
     Effects tick(long nowNanos);
 
-    /** A message has come, from whom the transport vouches for. */
+    /** Handles a message. The transport must have verified the sender's identity. */
     Effects receive(NodeId from, LogMessage message, long nowNanos);
 
-    /** A name for a proposal of this node, to be used at once. */
+    /**
+     * Creates an id for a local proposal. Use it immediately, because it expires as the log grows.
+     */
     ProposalId newProposalId();
 
     /**
-     * Proposes, or has the leader propose. Exactly one {@link ProposalOutcome} will tell how it
-     * ended.
+     * Proposes an entry, or forwards it to the leader. Exactly one {@link ProposalOutcome} reports
+     * the result.
      *
-     * @param entry with an id of this node, {@link #newProposalId}
-     * @param timeoutNanos how long to try; what is in progress then may yet be chosen
+     * @param entry an entry whose id comes from this node's {@link #newProposalId}
+     * @param timeoutNanos how long to keep trying; an entry in flight at the timeout may still be
+     *     chosen
      */
     Effects propose(Entry entry, long timeoutNanos, long nowNanos);
 
     /**
-     * Makes sure that a {@link LogNotification.LeadershipConfirmed} with a time of {@code nowNanos}
-     * or later is told soon, as long as this node leads and reaches a majority.
+     * Requests a {@link LogNotification.LeadershipConfirmed} with a time of {@code nowNanos} or
+     * later. It is delivered if this node is the leader and can reach a majority.
      */
     Effects confirmLeadership(long nowNanos);
 
     /**
-     * Asks the peer for what this node has missed: it is said to know more. A node that joins knows
-     * nobody else to ask.
+     * Requests missing entries from a peer that is believed to have a longer log. A joining node
+     * needs this call, because it knows no other members yet.
      */
     Effects catchUp(NodeId peer, long nowNanos);
 
     /**
-     * The disk is older than what this node has done, so that it may have forgotten how it voted.
-     * It goes on under a new incarnation, whose votes count once the log has admitted it.
+     * Reports that this node's disk was rolled back to an older state, so it may have lost votes.
+     * The node continues under a new incarnation, whose votes count once the log has admitted it.
      */
     Effects onRollbackDetected(long nowNanos);
 
     /**
-     * All that was chosen so far, as far as this node has learned, for one who begins with that.
+     * Returns a snapshot of all entries that this node has learned, from which another node can
+     * start.
      *
-     * @throws IllegalStateException where it has yet to hear of a log
+     * @throws IllegalStateException if this node has not received the log yet
      */
     Snapshot snapshot();
 
-    /** The first slot that it has not learned. */
+    /** Returns the first slot that this node has not learned. */
     LogSlot nextSlot();
 
-    /** Those who vote in that slot. */
+    /** Returns the voters of {@link #nextSlot}. */
     Voters voters();
 
-    /** Whether it is one of them, and its incarnation the one that counts. */
+    /** Whether this node is a voter and its current incarnation has been admitted. */
     boolean canVote();
 
-    /** Who leads, as far as it knows; null if nobody was heard for long. */
+    /** Returns the presumed leader, or null if there is no recent evidence of one. */
     @Nullable NodeId leader(long nowNanos);
 
     /**
-     * A member's incarnation, to make a voter of it; {@link Voters#UNKNOWN_INCARNATION} if this
-     * node has not heard of it.
+     * Returns a member's incarnation, which is needed to make it a voter, or {@link
+     * Voters#UNKNOWN_INCARNATION}.
      */
     long incarnationOf(NodeId member);
 }

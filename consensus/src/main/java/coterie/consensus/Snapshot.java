@@ -19,21 +19,19 @@ public record Snapshot(
         List<Chosen> recentProposals,
         Bytes state) {
 
-    /** What a node has that knows of no log yet. */
+    /** The snapshot of a node that has not received the log yet. */
     public static final Snapshot EMPTY =
             new Snapshot(Generation.NONE, LogSlot.ZERO, Voters.EMPTY, List.of(), Bytes.EMPTY);
 
-    /** Copies. */
     public Snapshot {
         recentProposals = List.copyOf(recentProposals);
     }
 
-    /** What every founder begins with. It must be the same for all of them. */
+    /** Creates the bootstrap snapshot, which must be identical on all initial members. */
     public static Snapshot initial(Voters initialMembers, Bytes state) {
         return new Snapshot(Generation.FIRST, LogSlot.ZERO, initialMembers, List.of(), state);
     }
 
-    /** The same as the beginning of another generation. */
     public Snapshot withGeneration(Generation newGeneration) {
         return new Snapshot(newGeneration, slot, voters, recentProposals, state);
     }

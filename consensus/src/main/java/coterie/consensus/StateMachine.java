@@ -13,18 +13,20 @@ import java.util.Collection;
 public interface StateMachine {
 
     /**
-     * Applies a command that was chosen. A pure function of the state so far, the slot and the
-     * command: nothing else may have a say, not even a clock. A command that makes no sense is
-     * ignored by all alike.
+     * Applies a chosen command. The result must depend only on the current state, the slot and the
+     * command, and never on a clock. Every member must ignore an invalid command in the same way.
      */
     void apply(LogSlot slot, Bytes command);
 
-    /** All of the state. Equal states make equal bytes. */
+    /** Serializes the entire state. Equal states must produce equal bytes. */
     Bytes snapshot();
 
-    /** Takes that state in place of its own. */
+    /** Replaces the current state with the snapshot. */
     void restore(Bytes snapshot);
 
-    /** Who is to hear of decisions, according to the state; voters hear of them anyway. */
+    /**
+     * Returns the nodes to notify of chosen entries. Voters are notified even if they are not
+     * listed.
+     */
     Collection<NodeId> members();
 }

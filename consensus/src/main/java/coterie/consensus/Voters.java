@@ -18,36 +18,32 @@ import java.util.TreeMap;
  */
 public record Voters(SortedMap<NodeId, Long> incarnations) {
 
-    /** Nobody's incarnation. */
+    /** The placeholder for an unknown incarnation. No node ever has this value. */
     public static final long UNKNOWN_INCARNATION = 0;
 
-    /** The most voters that there may be. */
     public static final int MAX_VOTERS = 7;
 
-    /** Nobody. */
     public static final Voters EMPTY = new Voters(new TreeMap<>());
 
     /**
-     * Copies.
-     *
-     * @throws IllegalArgumentException where there are more than {@link #MAX_VOTERS}
+     * @throws IllegalArgumentException if there are more than {@link #MAX_VOTERS} voters
      */
     public Voters {
         incarnations = Collections.unmodifiableSortedMap(new TreeMap<>(incarnations));
         if (incarnations.size() > MAX_VOTERS) {
             throw new IllegalArgumentException(
-                    incarnations.size() + " voters are more than " + MAX_VOTERS);
+                    incarnations.size() + " voters exceed the maximum of " + MAX_VOTERS);
         }
     }
 
-    /** The founders, whose incarnations nobody knows yet. */
+    /** Returns the initial members as voters with unknown incarnations. */
     public static Voters initial(Collection<NodeId> nodes) {
         SortedMap<NodeId, Long> initialMembers = new TreeMap<>();
         nodes.forEach(node -> initialMembers.put(node, UNKNOWN_INCARNATION));
         return new Voters(initialMembers);
     }
 
-    /** Whether these are founders of whom none has been admitted: those of slot 1. */
+    /** Whether no incarnation has been admitted yet, which is the case in slot 1. */
     public boolean isBootstrapping() {
         for (long incarnation : incarnations.values()) {
             if (incarnation != UNKNOWN_INCARNATION) {
@@ -57,7 +53,7 @@ public record Voters(SortedMap<NodeId, Long> incarnations) {
         return true;
     }
 
-    /** Whether the node is a voter, under whatever incarnation. */
+    /** Whether the node is a voter, regardless of its incarnation. */
     public boolean contains(NodeId node) {
         return incarnations.containsKey(node);
     }
@@ -68,8 +64,9 @@ public record Voters(SortedMap<NodeId, Long> incarnations) {
     }
 
     /**
-     * Whether a vote counts that the node cast under this incarnation. Of founders every one does:
-     * they see to it themselves, before they cast any.
+     * Whether the node's vote under this incarnation counts. During bootstrap any incarnation
+     * counts, because initial members verify their incarnation with each other (enrolment) before
+     * they vote.
      */
     public boolean admits(NodeId node, long incarnation) {
         return contains(node)
@@ -77,36 +74,34 @@ public record Voters(SortedMap<NodeId, Long> incarnations) {
                 && (isBootstrapping() || incarnationOf(node) == incarnation);
     }
 
-    /** These, with that node under that incarnation. */
+    /** Returns a copy in which the node is a voter with this incarnation. */
     public Voters with(NodeId node, long incarnation) {
         SortedMap<NodeId, Long> changed = new TreeMap<>(incarnations);
         changed.put(node, incarnation);
         return new Voters(changed);
     }
 
-    /** These without that one. */
     public Voters without(NodeId node) {
         SortedMap<NodeId, Long> changed = new TreeMap<>(incarnations);
         changed.remove(node);
         return new Voters(changed);
     }
 
-    /** How many there are. */
     public int size() {
         return incarnations.size();
     }
 
-    /** More than half of them. */
+    /** Returns the size of the smallest majority. */
     public int majority() {
         return size() / 2 + 1;
     }
 
-    /** Who they are, in order. */
+    /** Returns the voters' ids, sorted. */
     public List<NodeId> nodes() {
         return List.copyOf(incarnations.keySet());
     }
 
-    /** As {@code {n1:7f3a, n2:?}}. */
+    /** For example, {@code {n1:7f3a, n2:?}}. */
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder("{");

@@ -19,13 +19,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * Serves DynamoDB's API on one node. Requests run on the shards' threads in rotation. Thread-safe.
+ * Serves DynamoDB's API on one node. Requests are distributed round-robin over the shards' event
+ * loops. Thread-safe.
  */
 public final class DynamoDb {
     public static final int MAX_BODY_BYTES = 16 << 20;
 
     /**
-     * Larger bodies share one loop, because parsing can multiply their size before it is counted.
+     * All larger bodies are handled by the same event loop, because parsing can multiply their size
+     * before that memory counts towards the limit.
      */
     private static final int LARGE_BODY_BYTES = 1 << 20;
 
@@ -57,7 +59,8 @@ public final class DynamoDb {
     }
 
     /**
-     * Starts backfilling indexes and dropping deleted tables, whenever that is this node's turn.
+     * Starts polling for background jobs, which backfill indexes and drop deleted tables. Normally
+     * only one node of the cluster runs them.
      */
     public void start() {
         new JobRunner(stores.getFirst()).start();

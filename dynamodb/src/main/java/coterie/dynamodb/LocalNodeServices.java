@@ -11,7 +11,7 @@ import coterie.ring.Partitioner;
 import coterie.storage.version.Value;
 import java.util.List;
 
-/** The cluster as a real node sees it. */
+/** The production implementation of {@link NodeServices}, backed by a {@link Node}. */
 record LocalNodeServices(Node node) implements NodeServices {
     @Override
     public StrongKeys strongKeys() {
@@ -30,8 +30,8 @@ record LocalNodeServices(Node node) implements NodeServices {
 
     @Override
     public long clusterMillis() {
-        // Callers wait for the time once, so it must not disappear again during a step of the
-        // clock.
+        // Callers wait for cluster time only once, so it must stay available when the wall clock
+        // jumps.
         long millis = node.clusterMillis();
         return millis == Value.NO_TIME ? node.clock().upperBoundMillis() : millis;
     }
@@ -55,7 +55,10 @@ record LocalNodeServices(Node node) implements NodeServices {
         return node.firstShardBudget();
     }
 
-    /** Half of what records may take, which comes on top. */
+    /**
+     * DynamoDB requests may use half as much memory as the node's limit for records, in addition to
+     * that limit.
+     */
     @Override
     public long maxRequestMemoryBytes() {
         return node.settings().maxRecordMemoryBytes() / 2;

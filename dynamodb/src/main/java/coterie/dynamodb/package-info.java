@@ -1,6 +1,6 @@
 /**
- * Amazon DynamoDB's API as a translation onto strong keys. Start at {@code DynamoDb}. The module
- * knows neither HTTP nor threads, so it runs in the simulator.
+ * Implements Amazon DynamoDB's API on top of strong keys. Start at {@code DynamoDb}. The module is
+ * independent of HTTP and threads, so it can run in the simulator.
  */
 @NullMarked
 package coterie.dynamodb;

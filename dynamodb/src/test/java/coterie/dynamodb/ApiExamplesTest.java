@@ -18,10 +18,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class ApiExamplesTest {
     /**
-     * A request is an operation and its JSON, and succeeds unless a later line says otherwise.
-     * {@code = JSON} is the whole response, {@code /POINTER JSON} a part, and {@code ! NAME TEXT}
-     * an error with that text in its message. {@code node N} selects the node for the next
-     * requests.
+     * Runs one example file. A request line has an operation and its JSON body, and must succeed
+     * unless the next line expects an error. {@code = JSON} asserts the whole response, {@code
+     * /POINTER JSON} asserts one part of it, and {@code ! NAME TEXT} asserts an error with that
+     * text in its message. {@code node N} selects the node for the next requests.
      */
     @ParameterizedTest
     @ValueSource(strings = {"items", "indexes", "transactions", "tables", "options"})

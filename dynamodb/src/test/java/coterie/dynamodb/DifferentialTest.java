@@ -111,7 +111,10 @@ class DifferentialTest {
         }
     }
 
-    /** Removes what is unspecified, and what dynalite does not do as Amazon documents it. */
+    /**
+     * Removes the parts of a response that are unspecified, or in which dynalite deviates from
+     * Amazon's documentation.
+     */
     private static JsonNode normalize(RandomRequests.Request request, ObjectNode response) {
         if (response.has("__type")) {
             String message =

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The stored forms of keys and items, and the parsers under damaged input. */
+/** Tests the stored formats of keys and items, and the parsers with corrupt input. */
 @Tag("fuzzing")
 class EncodingTest {
     private static final String ALL_TYPES =

@@ -25,8 +25,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Three nodes of two loops each on {@link ScriptedStrongKeys}. Node 0 is the nearest to the keys,
- * and nodes 0 and 1 both run the jobs. Only node 2 has {@code dynamodb.echo-options}.
+ * Three nodes, each with two event loops, that share {@link ScriptedStrongKeys}. Node 0 has the
+ * lowest latency to the keys, and nodes 0 and 1 both run the background jobs. Only node 2 has
+ * {@code dynamodb.echo-options}.
  */
 final class FakeDynamoCluster {
     final VirtualTime time = new VirtualTime();
@@ -105,7 +106,7 @@ final class FakeDynamoCluster {
                                         () -> listener.accept(DynamoJson.parse(response.body()))));
     }
 
-    /** Sends a request. The result lets time pass until the response arrives. */
+    /** Sends a request. The returned supplier advances time until the response arrives. */
     Supplier<ObjectNode> sendAsync(int node, String operation, byte[] body) {
         List<ObjectNode> responses = new ArrayList<>();
         send(node, operation, body, responses::add);
@@ -123,7 +124,7 @@ final class FakeDynamoCluster {
         long end = time.nanos() + 60_000 * VirtualTime.MILLI;
         while (!condition.getAsBoolean()) {
             if (!time.step(end)) {
-                throw new AssertionError("nothing happened for a minute");
+                throw new AssertionError("condition not met within one minute of virtual time");
             }
         }
     }
@@ -154,6 +155,6 @@ final class FakeDynamoCluster {
             }
             request.set("ExclusiveStartKey", page.get("LastEvaluatedKey"));
         }
-        throw new AssertionError("the pages do not end");
+        throw new AssertionError("pagination did not end within 1,000 pages");
     }
 }

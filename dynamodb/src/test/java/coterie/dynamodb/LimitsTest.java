@@ -19,7 +19,9 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Requests at and beyond each limit, and callers without a role. */
+/**
+ * Tests requests at and beyond each limit, and requests from callers that lack the required role.
+ */
 class LimitsTest {
     private final FakeDynamoCluster cluster = new FakeDynamoCluster();
 
@@ -308,7 +310,10 @@ class LimitsTest {
                 .contains("InternalServerError", "upgrade.hold", "\"upgradePending\":true");
     }
 
-    /** A node's threads have 512 KiB, and the size of a frame depends on the JIT compiler. */
+    /**
+     * A node's threads have 512 KiB of stack. The test uses less to leave a margin, because frame
+     * sizes depend on the JIT compiler.
+     */
     @Test
     void deepestAllowedExpressionsDoNotOverflowTheStack() throws Exception {
         cluster.callSuccessfully("PutItem", put("k", stringOfLength(1)));

@@ -21,7 +21,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Global indexes whose partition key or sort key has several attributes. */
 class MultiAttributeIndexTest {
-    /** In order. They are prefixes of each other, contain the terminator, or get truncated. */
+    /**
+     * Sorted values that are hard to encode: some are prefixes of others, contain the terminator
+     * byte, or get truncated.
+     */
     private static final List<String> VALUES = List.of("\0", "a", "a\0", "a".repeat(400), "b");
 
     private final FakeDynamoCluster cluster = new FakeDynamoCluster();

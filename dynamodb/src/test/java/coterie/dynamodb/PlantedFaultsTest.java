@@ -22,8 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Breaks one rule at a time in a copy of the source, and expects a schedule of {@link
- * StoreRulesTest} to fail. So the product has no switches for faults.
+ * Plants one fault at a time in a copy of the source, and expects a given test of {@link
+ * StoreRulesTest} to fail. This keeps fault switches out of production code.
  */
 @Tag("ci")
 class PlantedFaultsTest {

@@ -11,12 +11,12 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * Generates a request for one table, of which about half are invalid.
+ * Generates random requests for one table. About half of them are invalid.
  *
- * <p>It avoids what dynalite gets wrong, and {@link ApiExamplesTest} covers instead: equality of
- * documents, comparison of two missing attributes, empty and false operands, names that start with
- * an underscore, several removals from one list, {@code ConditionalOperator} OR, and legacy
- * removals from an absent item.
+ * <p>It avoids the cases that dynalite gets wrong, which {@link ApiExamplesTest} covers instead:
+ * equality of documents, comparison of two missing attributes, empty and false operands, names that
+ * start with an underscore, several removals from one list, {@code ConditionalOperator} OR, and
+ * legacy removals from an absent item.
  */
 final class RandomRequests {
     record Request(String operation, ObjectNode body) {}
@@ -119,7 +119,8 @@ final class RandomRequests {
             item.set("g", item.get("id"));
             item.set("k", value("B"));
         }
-        // Sizes near a capacity unit reveal an error of one byte.
+        // Item sizes close to a capacity unit boundary expose off-by-one errors in the size
+        // calculation.
         return item.set(
                 "x",
                 oneIn(2)
@@ -363,7 +364,7 @@ final class RandomRequests {
                                             + sortCondition(sort, type)));
         }
         body.put("ScanIndexForward", oneIn(2)).put("ConsistentRead", oneIn(5));
-        // The order of equal index keys is unspecified, and only the local index has such.
+        // The order of equal index keys is unspecified, and only the local index has equal keys.
         if (!isLocal && oneIn(2)) {
             body.put("Limit", random.nextInt(1, 6));
         }

@@ -50,7 +50,7 @@ public final class Requests {
                 name);
     }
 
-    /** The same with an index, named {@code by-ATTRIBUTE}. */
+    /** A table with the string key {@code id}, and a global index named {@code by-ATTRIBUTE}. */
     public static ObjectNode table(String name, String attribute) {
         ObjectNode table = table(name);
         table.withArrayProperty("AttributeDefinitions").add(attributeDefinition(attribute, "S"));

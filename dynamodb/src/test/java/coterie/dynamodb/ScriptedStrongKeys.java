@@ -39,8 +39,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Strong keys in one map and in virtual time. A test scripts the delays and failures of single
- * requests.
+ * A fake store of strong keys, backed by one map and running in virtual time. A test can script the
+ * delay or failure of individual requests.
  */
 final class ScriptedStrongKeys {
     static final Partitioner PARTITIONER = new Partitioner(16);
@@ -61,20 +61,20 @@ final class ScriptedStrongKeys {
     enum Behavior {
         NORMAL,
         OVERLOADED,
-        /** The outcome is unknown, and nothing happened. */
+        /** The request has no effect, and the caller gets an unknown outcome. */
         REQUEST_LOST,
-        /** The outcome is unknown, but it took effect. */
+        /** The request takes effect, but the caller gets an unknown outcome. */
         RESPONSE_LOST,
         /**
-         * The outcome is unknown, and the write can {@link #applyMinorityWrites} until the key's
-         * next round.
+         * The outcome is unknown. The write can still take effect through {@link
+         * #applyMinorityWrites}, until the key's next write.
          */
         STORED_ON_MINORITY,
         /** A write takes effect after the delay. */
         SLOW_REQUEST,
         /**
-         * It takes effect before the delay. A range read lists its keys before, and reads them
-         * after.
+         * The request takes effect before the delay. A range read lists its keys before the delay,
+         * and reads their values after it.
          */
         SLOW_RESPONSE
     }
@@ -114,7 +114,7 @@ final class ScriptedStrongKeys {
         minorityWrites.clear();
     }
 
-    /** The number of keys that have a value, including descriptions and jobs. */
+    /** The number of keys that have a value, including table descriptions and jobs. */
     long liveKeyCount() {
         return values.keySet().stream().filter(key -> findUnexpired(key) != null).count();
     }
@@ -191,7 +191,7 @@ final class ScriptedStrongKeys {
         return new RangeOutcome.Page(entries, null);
     }
 
-    /** The keys as a node sees them whose messages take this long in each direction. */
+    /** One node's access to the keys, with a fixed latency in each direction. */
     final class NodeView implements StrongKeys {
         private final long latencyMillis;
 
@@ -237,14 +237,16 @@ final class ScriptedStrongKeys {
         }
 
         private static Access classifyAccess(String bucket, Access access) {
-            return bucket.endsWith("s@") ? Access.OTHER : access;
+            /* The names of the metadata buckets end with "s@". */ return bucket.endsWith("s@")
+                    ? Access.OTHER
+                    : access;
         }
 
         @Override
         public void execute(StrongRequest request, Consumer<StrongOutcome> listener) {
             Key key = request.key();
             if (request.action() instanceof StrongRequest.Change change) {
-                // An item starts with its format, and an entry with base64.
+                // An item starts with its format byte, and an index entry with base64 text.
                 Access access =
                         !(change.value() instanceof Content content)
                                 ? Access.DELETE

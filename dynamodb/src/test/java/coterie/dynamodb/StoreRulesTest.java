@@ -25,8 +25,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * A schedule for each rule of the store. {@link PlantedFaultsTest} shows that it fails without the
- * rule.
+ * Tests each correctness rule of the store with a scripted order of delays and failures. {@link
+ * PlantedFaultsTest} shows that the tests fail if their rules are broken. An <em>entry</em> is an
+ * index entry, and the <em>collector</em> removes entries that no item refers to.
  */
 class StoreRulesTest {
     private static final String UNKNOWN_OUTCOME_ERROR = "InternalServerError";
@@ -101,7 +102,7 @@ class StoreRulesTest {
         time.advanceMillis(20_000);
     }
 
-    /** Fills the caches of both loops of a node. */
+    /** Fills the table caches of both event loops of a node. */
     private void warmTableCaches(int node) {
         for (int loop = 0; loop < 2; loop++) {
             assertThat(cluster.sendAsync(node, "GetItem", keyRequest("k")).get()).isNotNull();
@@ -272,7 +273,7 @@ class StoreRulesTest {
         }
         time.advanceMillis(ELEVEN_MINUTES);
         assertThat(keys.liveKeyCount())
-                .as("a description, and an entry for each item")
+                .as("the table description, and 9 items with one index entry each")
                 .isEqualTo(1 + 2 * 9);
     }
 

@@ -7,13 +7,16 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The predicted staleness and latency of each R and W, and the cheapest setting that is fresh
- * enough.
+ * The predicted staleness and latency of each R and W, and the fastest setting that meets a
+ * freshness goal.
  *
- * @param samples the number of sampled writes behind the prediction
+ * @param wish the requested goal; the name is a released JSON field
+ * @param samples the number of sampled writes on which the prediction is based
  * @param settings empty while there are fewer samples than {@code samplesNeeded}
- * @param cheapest null if there are no settings
- * @param warning null unless the cheapest setting tolerates fewer failures than one in use
+ * @param cheapest the setting with the lowest weighted latency that meets the goal, or null if
+ *     there are no settings
+ * @param warning null unless the cheapest setting tolerates fewer failures than a setting that is
+ *     currently in use
  */
 public record Advice(
         Goal wish,
@@ -25,7 +28,7 @@ public record Advice(
 
     static final int MIN_SAMPLES = 100;
 
-    /** A sampled share of fewer writes is chance. */
+    /** With fewer samples, the observed stale percentage is mostly noise. */
     private static final int MIN_COMPARISON_SAMPLES = 30;
 
     private static final int TRIALS = 5_000;
@@ -63,7 +66,7 @@ public record Advice(
     public record StalenessComparison(
             double predictedPercent, double sampledPercent, int samples) {}
 
-    /** The same samples give the same advice. */
+    /** Computes the advice. The result is deterministic for the same samples. */
     public static Advice of(
             Goal goal, List<WriteSample> allSamples, List<FaultTolerance> settingsInUse) {
         List<WriteSample> samples =
@@ -94,7 +97,8 @@ public record Advice(
         for (int r = 1; r <= n; r++) {
             double readMillis = times.readMillis(r, P99);
             for (int w = 1; w <= n; w++) {
-                // All settings meet the same draws, so that no difference between them is chance.
+                // All settings use the same random numbers, so that differences between them are
+                // not noise.
                 double writeMillis =
                         WarsModel.quantile(seededModel(times).writeMillis(n, w, TRIALS), P99);
                 double[] freshnessDelays = freshnessDelays(times, n, r, w);
@@ -125,7 +129,10 @@ public record Advice(
                         .freshnessDelays(WarsModel.RequestRouting.ANY_REPLICAS, n, r, w, TRIALS);
     }
 
-    /** Model and truth come from the same writes, since others may have met another load. */
+    /**
+     * Compares the prediction with the observation. Both use the same writes, because other writes
+     * may have run under a different load.
+     */
     private static @Nullable StalenessComparison compareWithObserved(
             List<WriteSample> samples, int n, int r, int w) {
         List<WriteSample> matchingSamples =
@@ -148,7 +155,10 @@ public record Advice(
                 matchingSamples.size());
     }
 
-    /** Samples cannot rule out what happens less than once among as many writes. */
+    /**
+     * With k samples, a stale rate below 1/k cannot be ruled out, so that rate is the assumed
+     * minimum.
+     */
     private static boolean isFreshEnough(Setting setting, Goal goal, int samples) {
         return setting.overlaps()
                 || Math.max(setting.stalePercent(), PERCENT / samples) + goal.freshPercent()

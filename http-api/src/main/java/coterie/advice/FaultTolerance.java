@@ -16,7 +16,10 @@ public record FaultTolerance(int n, int r, int w) {
                 n, Math.min(bucket.r().resolve(n), n), Math.min(bucket.w().resolve(n), n));
     }
 
-    /** Names the first setting in use that tolerates more failures, or returns null. */
+    /**
+     * Returns a warning about the first setting in use that tolerates more failures than this one,
+     * or null if there is none.
+     */
     @Nullable String warning(List<FaultTolerance> settingsInUse) {
         return settingsInUse.stream()
                 .map(this::warningAgainst)

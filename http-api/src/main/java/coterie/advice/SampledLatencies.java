@@ -4,8 +4,9 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * The latencies of the WARS model, drawn from samples. Nodes have no common clock, so a one-way
- * latency is taken as half the round trip of a read.
+ * The write, acknowledgement, read and response latencies for {@link WarsModel}, drawn from
+ * samples. Nodes have no common clock, so a one-way latency is taken as half the round trip of a
+ * read.
  */
 final class SampledLatencies implements WarsModel.LatencySource {
 
@@ -30,8 +31,8 @@ final class SampledLatencies implements WarsModel.LatencySource {
     }
 
     /**
-     * The replicas of one write are slow or quick together, since they meet the same load, so their
-     * times come from one sample as far as it has enough.
+     * The latencies of one write's replicas are correlated, because they run under the same load.
+     * They are therefore drawn from a single sample if it has enough replicas.
      */
     @Override
     public double[] write(int replicas, RandomGenerator random) {
@@ -53,7 +54,10 @@ final class SampledLatencies implements WarsModel.LatencySource {
         return arrivalMillis;
     }
 
-    /** It is what {@link #write} took off, so that a write takes as long as was measured. */
+    /**
+     * Returns the constant that {@link #write} subtracted, so that the total equals the measured
+     * latency.
+     */
     @Override
     public double acknowledgement(RandomGenerator random) {
         return acknowledgementMillis;
@@ -69,14 +73,15 @@ final class SampledLatencies implements WarsModel.LatencySource {
         return read(random);
     }
 
-    /** The round trip within which so many reads that ask r replicas have all their answers. */
+    /** The given quantile of the latency of a read that waits for r replicas. */
     double readMillis(int r, double quantile) {
         double[] localMillis =
                 samples.stream()
                         .mapToDouble(sample -> sample.read().getFirst() / MICROS_PER_MILLI)
                         .sorted()
                         .toArray();
-        // The slowest of k independent answers is below x as often as one is, to the power of k.
+        // The CDF of the slowest of k independent responses is the CDF of one response, raised to
+        // the power k.
         double remoteMillis =
                 r == 1
                         ? 0

@@ -19,38 +19,45 @@ public record WarsModel(LatencySource latencies, RandomGenerator random) {
     /** Draws the model's four times, in milliseconds. */
     public interface LatencySource {
 
-        /** W: when each of so many replicas has one write. The first coordinates it. */
+        /**
+         * W: the time at which each replica has the write. The first replica is the coordinator.
+         */
         double[] write(int replicas, RandomGenerator random);
 
-        /** A: an acknowledgement's way back. */
+        /** A: the one-way latency of a write's acknowledgement. */
         double acknowledgement(RandomGenerator random);
 
-        /** R: a read's way to a replica. */
+        /** R: the one-way latency of a read request. */
         double read(RandomGenerator random);
 
-        /** S: the way of its response. */
+        /** S: the one-way latency of a read response. */
         double response(RandomGenerator random);
     }
 
     /** Where requests originate, and which replicas a read queries. */
     public enum RequestRouting {
-        /** As in the paper: writer and reader stand beside all replicas, and all are asked. */
+        /**
+         * As in the paper: neither the writer nor the reader is a replica, and the read queries all
+         * replicas.
+         */
         REMOTE,
         /**
-         * As it is here: the write is coordinated by one replica, whose own write crosses no link,
-         * and the read by another one, which asks itself, at no cost, and r−1 of the others.
+         * As in Coterie: one replica coordinates the write, and stores it without network latency.
+         * Another replica coordinates the read, and queries itself, at no cost, and r−1 other
+         * replicas.
          */
         COORDINATED,
         /**
-         * As behind a load balancer: the read begins where the write was coordinated, and goes to
-         * any r replicas.
+         * As behind a load balancer: the read is sent from the write's coordinator to r randomly
+         * chosen replicas.
          */
         ANY_REPLICAS
     }
 
     /**
-     * For so many pairs of a write and a read: how much later than the acknowledgement the read
-     * must begin to be fresh, in milliseconds, sorted; 0 or less where it always is.
+     * Simulates pairs of a write and a read. Returns, in ascending order, how many milliseconds
+     * after the acknowledgement each read must start to be fresh. A delay of 0 or less means that
+     * the read is always fresh.
      */
     public double[] freshnessDelays(RequestRouting routing, int n, int r, int w, int trials) {
         return runSortedTrials(
@@ -63,12 +70,15 @@ public record WarsModel(LatencySource latencies, RandomGenerator random) {
                         });
     }
 
-    /** How long so many writes take at the replica that coordinates them, sorted. */
+    /** Simulates writes, and returns their latencies at the coordinator in ascending order. */
     double[] writeMillis(int n, int w, int trials) {
         return runSortedTrials(trials, () -> commitTime(latencies.write(n, random), w));
     }
 
-    /** Which share of the reads that begin so much later is stale. */
+    /**
+     * The fraction of reads that are stale if they start {@code readDelayMillis} after the
+     * acknowledgement.
+     */
     public static double staleFraction(double[] freshnessDelays, double readDelayMillis) {
         return (double)
                         Arrays.stream(freshnessDelays)
@@ -77,9 +87,7 @@ public record WarsModel(LatencySource latencies, RandomGenerator random) {
                 / freshnessDelays.length;
     }
 
-    /**
-     * The least that no less than such a share of the sorted values does not exceed; NaN of none.
-     */
+    /** The nearest-rank quantile of the sorted values, or NaN if there are none. */
     public static double quantile(double[] sorted, double fraction) {
         if (sorted.length == 0) {
             return Double.NaN;
@@ -149,7 +157,7 @@ public record WarsModel(LatencySource latencies, RandomGenerator random) {
         return minDelay;
     }
 
-    /** When replica 0 has heard w acknowledgements. */
+    /** The time at which replica 0 has received w acknowledgements. */
     private double commitTime(double[] writeArrivals, int w) {
         double[] ackArrivals = writeArrivals.clone();
         for (int i = 1; i < writeArrivals.length; i++) {

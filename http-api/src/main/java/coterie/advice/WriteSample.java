@@ -12,12 +12,12 @@ import java.util.List;
  */
 public record WriteSample(int n, int w, List<Long> stored, List<Long> read, int fresh) {
 
-    /** Whether all replicas answered, so that it tells the truth about any R. */
+    /** Whether all replicas responded, so that staleness can be computed for any R. */
     boolean isComplete() {
         return read.size() == n;
     }
 
-    /** The share of all sets of r replicas in which none had the write. */
+    /** The fraction of all sets of r replicas in which no replica had the write. */
     double staleFraction(int r) {
         double fraction = 1;
         for (int i = 0; i < r; i++) {

@@ -42,7 +42,7 @@ public final class WriteSampler implements KeyValueStore {
 
     static final int MAX_SAMPLES = 512;
 
-    /** With fewer, one write after the other is followed, so that there is advice soon. */
+    /** Below this count, writes are sampled back to back, so that advice is available soon. */
     static final int WARM_UP_SAMPLES = 2 * Advice.MIN_SAMPLES;
 
     static final int SAMPLES_PER_SECOND = 2;
@@ -65,7 +65,7 @@ public final class WriteSampler implements KeyValueStore {
     private volatile int samplesThisSecond;
 
     /**
-     * @param nanoClock a clock that never goes back
+     * @param nanoClock a monotonic clock
      */
     public WriteSampler(KeyValueStore store, ClusterView cluster, LongSupplier nanoClock) {
         this.store = store;
@@ -95,7 +95,10 @@ public final class WriteSampler implements KeyValueStore {
                 });
     }
 
-    /** Writes are drawn by count and not by time, or the busy moments would have too few. */
+    /**
+     * Samples by write count and not by time, because busy periods would otherwise be
+     * underrepresented.
+     */
     private boolean shouldSample() {
         writes.increment();
         if (nanoClock.getAsLong() - countedSinceNanos >= SECOND_NANOS) {
@@ -119,7 +122,10 @@ public final class WriteSampler implements KeyValueStore {
         }
     }
 
-    /** This node and then the other replicas; none where the write is not to be followed. */
+    /**
+     * Returns this node followed by the other replicas, or an empty list if the write should not be
+     * sampled.
+     */
     private List<NodeId> replicasToSample(PutRequest request) {
         if (isSampling.get()
                 || samplesThisSecond >= 2 * SAMPLES_PER_SECOND
@@ -161,7 +167,7 @@ public final class WriteSampler implements KeyValueStore {
         }
     }
 
-    /** The latest ones, but for those whose write has yet to hear from a replica. */
+    /** The recent samples, except those whose write still waits for a replica's reply. */
     public synchronized List<WriteSample> samples() {
         evictExpired(nanoClock.getAsLong());
         return sampledWrites.stream().flatMap(write -> write.sample().stream()).toList();

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param digest a digest of the content
  */
-@SuppressWarnings("ArrayRecordComponent") // sent, and compared by nobody
+@SuppressWarnings("ArrayRecordComponent") // records of this type are never compared
 public record ConsoleFile(String contentType, byte[] uncompressed, byte[] gzipped, String digest) {
 
     public static final String INDEX_PAGE = "index.html";
@@ -34,7 +34,7 @@ public record ConsoleFile(String contentType, byte[] uncompressed, byte[] gzippe
                     "svg", "image/svg+xml");
     private static final Map<String, ConsoleFile> CACHE = new ConcurrentHashMap<>();
 
-    /** The file, or null where there is none of this name. */
+    /** Returns the file with this name, or null if there is none. */
     public static @Nullable ConsoleFile named(String name) {
         Matcher matcher = NAME.matcher(name);
         String type = matcher.matches() ? TYPES.get(matcher.group(1)) : null;

@@ -39,7 +39,7 @@ public final class MemberReports {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-    /** A later version may add members to a report. */
+    /** Lenient about unknown fields, because a later version may add fields to a report. */
     private static final JsonMapper JSON =
             JsonMapper.builder()
                     .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
@@ -78,7 +78,7 @@ public final class MemberReports {
      */
     public record MemberResponse<T>(ReplicaState state, @Nullable T report) {
 
-        /** As the API has it. */
+        /** The state as it is spelled in the API. */
         public String stateName() {
             return state.name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
@@ -90,7 +90,7 @@ public final class MemberReports {
         reports.setReporter(this::serveReport);
     }
 
-    /** Says how this node's report on the topic is written; the writer must not block. */
+    /** Registers the producer of this node's report on the topic. The producer must not block. */
     public <T> void register(Topic<T> topic, Supplier<CompletableFuture<T>> producer) {
         localReports.put(
                 topic.name(),
@@ -102,7 +102,9 @@ public final class MemberReports {
                         .buildAsync((_, _) -> produce(producer)));
     }
 
-    /** Whatever the writer throws fails the report alone, and not the shard that asked for it. */
+    /**
+     * An exception from the producer fails only the report, and not the shard that requested it.
+     */
     private static <T> CompletableFuture<CachedReport> produce(
             Supplier<CompletableFuture<T>> producer) {
         long startNanos = System.nanoTime();
@@ -114,8 +116,8 @@ public final class MemberReports {
     }
 
     /**
-     * A cached report. The longer it took to produce, the longer it is cached, so that no number of
-     * viewers can keep a node busy.
+     * A cached report. The longer it took to produce, the longer it is cached, which bounds the
+     * load however many consoles are polling.
      */
     private record CachedReport(Report report, long elapsedNanos) {
         Duration cacheTime() {
@@ -137,9 +139,10 @@ public final class MemberReports {
     }
 
     /**
-     * Asks all members that are not given up.
+     * Requests a report from every member that has not been removed.
      *
-     * @param listener is called on a shard's loop, and has the answers read by whoever has the time
+     * @param listener is called on a shard's event loop, with a supplier that parses the responses,
+     *     so that parsing can run on another thread
      */
     public <T> void gather(
             Topic<T> topic, Consumer<Supplier<SortedMap<NodeId, MemberResponse<T>>>> listener) {

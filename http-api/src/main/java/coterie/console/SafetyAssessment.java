@@ -35,13 +35,13 @@ public record SafetyAssessment(
 
     /** The safety levels, from best to worst. */
     public enum Verdict {
-        /** Each replica is there and verified, and no write waits as a hint. */
+        /** Every replica is available and verified, and no hints are pending. */
         SAFE,
-        /** Something is amiss, and a majority of each key's replicas is sound. */
+        /** There is a problem, but a majority of each key's replicas is healthy. */
         DEGRADED,
-        /** A member runs, and does not say how it is. */
+        /** A member is running, but does not report its state. */
         UNKNOWN,
-        /** Some keys have no sound majority, or the cluster has one copy of all. */
+        /** Some keys have no healthy majority, or a single member stores all data. */
         AT_RISK;
 
         @JsonValue
@@ -73,7 +73,7 @@ public record SafetyAssessment(
             List<String> unverified,
             @Nullable String comparedAt) {
 
-        /** How many of the first n are there and verified. */
+        /** How many of the first n replicas are available and verified. */
         long healthyReplicas(int n) {
             return replicas.stream()
                     .limit(n)
@@ -83,9 +83,10 @@ public record SafetyAssessment(
     }
 
     /**
-     * Judges by the ring that reads go by.
+     * Assesses the cluster from the members' reports.
      *
-     * @param replicaCounts each N that keys are written with
+     * @param ring the ring that serves reads
+     * @param replicaCounts every N in use
      */
     public static SafetyAssessment of(
             Ring ring,
@@ -109,7 +110,8 @@ public record SafetyAssessment(
         List<Reason> reasons = new ArrayList<>();
         replicaCounts.forEach(
                 n -> checkReplicaCount(n, ring.nonStandbyCount(), partitions, reasons));
-        // A missing member is the cause of other members' hints, so it comes first.
+        // Missing members are listed first, because they are the reason why other members hold
+        // hints.
         responses.entrySet().stream()
                 .sorted(Comparator.comparing(member -> !isMissing(member.getValue())))
                 .forEach(member ->
@@ -157,7 +159,7 @@ public record SafetyAssessment(
         return nodes.stream().filter(filter).map(NodeId::value).toList();
     }
 
-    /** A member that rejects the request is there. */
+    /** A member that rejects the request is running, so it does not count as missing. */
     private static boolean isMissing(@Nullable MemberResponse<SafetyReport> response) {
         return response == null
                 || (response.state() != ReplicaState.OK && response.state() != ReplicaState.FAILED);
@@ -204,7 +206,10 @@ public record SafetyAssessment(
         }
     }
 
-    /** Names the members that deprive the partitions of their majority. */
+    /**
+     * Returns advice that names the unavailable members of the partitions without a healthy
+     * majority.
+     */
     private static String remedy(List<Partition> withoutMajority, int n) {
         TreeSet<String> missing = new TreeSet<>();
         for (Partition partition : withoutMajority) {

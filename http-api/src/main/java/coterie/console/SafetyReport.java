@@ -13,9 +13,10 @@ import java.util.Set;
  *
  * @param full whether a shard rejects writes for lack of space
  * @param stoppedPartitions the partitions of shards whose disk has failed
- * @param unverified by member, the partitions in which it may lack writes that no hint will deliver
- * @param comparedAtMillis by partition, the time as of which it was found equal on every other
- *     replica
+ * @param unverified for each member, the partitions in which it may lack writes that no hint will
+ *     deliver
+ * @param comparedAtMillis for each partition, the time up to which anti-entropy repair has verified
+ *     it against all other replicas
  * @param awaitedMembers the members that must confirm that this node's copied data directory is
  *     current
  */

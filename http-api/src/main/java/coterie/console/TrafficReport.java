@@ -7,6 +7,7 @@ import java.util.List;
  * the node keeps no history.
  *
  * @param pid identifies nodes that share a process, and therefore their CPU time
+ * @param processorMillis the CPU time of the process
  * @param latency a histogram of the latencies of reads and writes
  */
 public record TrafficReport(

@@ -327,7 +327,7 @@ final class RouteTable {
         });
     }
 
-    /** As {@link #whenReady}, for an endpoint that reads the expiry headers. */
+    /** Like {@link #whenReady}, for an endpoint that accepts the expiry headers. */
     private RouterBuilder.Endpoint whenReadyAllowingExpiry(RouterBuilder.Endpoint endpoint) {
         ReadinessGate gate = dependencies.gate();
         return (exchange, target) -> {
@@ -336,7 +336,7 @@ final class RouteTable {
         };
     }
 
-    /** An endpoint that knows no query parameters. */
+    /** Wraps an endpoint that accepts no query parameters. */
     private static RouterBuilder.Endpoint withoutQueryParameters(Consumer<HttpExchange> endpoint) {
         return (exchange, target) -> {
             target.parseAllowedParameters(Set.of());

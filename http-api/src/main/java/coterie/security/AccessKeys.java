@@ -42,7 +42,7 @@ public record AccessKeys(Secrets masterKeys) {
                     mac.doFinal((credential.name() + "\n" + credential.hash()).getBytes(UTF_8));
             return Base64.getEncoder().encodeToString(secret);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every JDK has " + HMAC, e);
+            throw new IllegalStateException("cannot initialize " + HMAC, e);
         }
     }
 }

@@ -19,7 +19,9 @@ import org.springframework.security.crypto.bcrypt.BCrypt;
  */
 public final class AccessTokens {
 
-    /** About 15 ms; a higher cost would add nothing to a secret that is random. */
+    /**
+     * A hash takes about 15 ms. A higher cost would add no security, because the secret is random.
+     */
     private static final int BCRYPT_COST = 8;
 
     private static final int SECRET_BYTES = 24;
@@ -33,7 +35,10 @@ public final class AccessTokens {
         UNCHECKED
     }
 
-    /** By the bcrypt hash, so a name that is given again knows nothing of its earlier token. */
+    /**
+     * Keyed by bcrypt hash and not by name, so that a reused name does not accept its previous
+     * token.
+     */
     private final Cache<String, byte[]> verifiedDigests =
             Caffeine.newBuilder()
                     .executor(Runnable::run)
@@ -46,12 +51,12 @@ public final class AccessTokens {
         return name + "." + Base64.getUrlEncoder().encodeToString(secret);
     }
 
-    /** Blocks. */
+    /** Computes the bcrypt hash of the token's secret. Blocks. */
     public static String hash(String token) {
         return BCrypt.hashpw(secretOf(token), BCrypt.gensalt(BCRYPT_COST, RANDOM));
     }
 
-    /** Empty where the text has not the form of a token. */
+    /** The credential name in a token, or an empty string if the token is malformed. */
     public static String nameOf(String token) {
         int periodIndex = token.length() - SECRET_LENGTH - 1;
         return periodIndex > 0 && token.charAt(periodIndex) == '.'
@@ -63,7 +68,7 @@ public final class AccessTokens {
         return token.substring(token.length() - SECRET_LENGTH);
     }
 
-    /** Judges without bcrypt, where that can be. */
+    /** Checks the token without blocking. Returns {@code UNCHECKED} if bcrypt is needed. */
     public Verdict checkCached(Credential credential, String token) {
         if (credential.hash().isEmpty()) {
             return Verdict.INVALID;
@@ -77,7 +82,7 @@ public final class AccessTokens {
                 : Verdict.INVALID;
     }
 
-    /** Judges by bcrypt, which blocks. */
+    /** Blocks, and caches the token if it is valid. */
     public Verdict checkWithBcrypt(Credential credential, String token) {
         if (!BCrypt.checkpw(secretOf(token), credential.hash())) {
             return Verdict.INVALID;
@@ -90,7 +95,7 @@ public final class AccessTokens {
         try {
             return MessageDigest.getInstance("SHA-256").digest(token.getBytes(UTF_8));
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has it", e);
+            throw new IllegalStateException("SHA-256 is not available", e);
         }
     }
 }

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class CertificateReloader {
 
-    /** How often the files are read; a watch would miss the links that Kubernetes swaps. */
+    /** The polling interval. A file watcher would miss the symbolic links that Kubernetes swaps. */
     public static final Duration INTERVAL = Duration.ofSeconds(2);
 
     private static final Logger LOG = LoggerFactory.getLogger(CertificateReloader.class);
@@ -45,7 +45,7 @@ public final class CertificateReloader {
         return peerTls;
     }
 
-    /** Reads the files, which may block, and returns whether other certificates are in use now. */
+    /** Reads the files, which may block, and returns whether new certificates were loaded. */
     public synchronized boolean reload() {
         try {
             String newContents = contents();

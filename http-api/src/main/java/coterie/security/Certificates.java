@@ -62,9 +62,9 @@ public record Certificates(
     }
 
     /**
-     * Reads the files, and checks what the node's peers would.
+     * Reads the files, and validates the certificate as the node's peers will.
      *
-     * @throws IOException saying why the node cannot use them
+     * @throws IOException if the node cannot use the files
      */
     public static Certificates read(Source source, NodeId node) throws IOException {
         List<X509Certificate> chain = Pem.sortIntoChain(Pem.certificates(source.cert()));
@@ -142,7 +142,10 @@ public record Certificates(
         return PeerAuthenticator.Tls.of(peerKeys, peerTrust, protocols);
     }
 
-    /** For the clients' port. A client without a certificate may still bring a token. */
+    /**
+     * For the client port. Client certificates are optional, because a client may use an access
+     * token instead.
+     */
     public ServerSSLOptions forClients() {
         ServerSSLOptions options =
                 new ServerSSLOptions()

@@ -30,8 +30,8 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * Reads certificates and keys from PEM files, which may contain both. Messages say what is wrong,
- * and never quote a file.
+ * Reads certificates and keys from PEM files. One file may contain both. Error messages never quote
+ * a file's contents.
  */
 public final class Pem {
 
@@ -44,14 +44,14 @@ public final class Pem {
 
     private Pem() {}
 
-    /** All certificates of a file, one at least. */
+    /** Reads all certificates in a file, and fails if there are none. */
     public static List<X509Certificate> certificates(Path file) throws IOException {
         String text = Files.readString(file, ISO_8859_1);
         List<MatchResult> blocks = BLOCK.matcher(text).results().toList();
         if (text.split("-----BEGIN ", -1).length - 1 > blocks.size()) {
             throw new IOException("it is truncated: a BEGIN line has no END line");
         }
-        // Without blocks, it may be DER.
+        // A file without PEM blocks may be in DER format.
         String encoded =
                 blocks.isEmpty()
                         ? text
@@ -80,7 +80,7 @@ public final class Pem {
         }
     }
 
-    /** The certificates in the order of TLS: each before its issuer. */
+    /** Sorts the certificates as TLS requires: each one before its issuer. */
     static List<X509Certificate> sortIntoChain(List<X509Certificate> certificates) {
         List<X509Certificate> remaining =
                 new ArrayList<>(certificates.stream().distinct().toList());
@@ -113,7 +113,7 @@ public final class Pem {
         }
     }
 
-    /** What trusts the authorities of a file, and no others. */
+    /** Creates trust managers that trust only the CAs in the file. */
     public static TrustManagerFactory trustManagers(Path file) throws IOException {
         try {
             KeyStore store = KeyStore.getInstance("PKCS12");
@@ -129,7 +129,9 @@ public final class Pem {
         }
     }
 
-    /** A chain of certificates, in any order, with the private key of its leaf. */
+    /**
+     * Creates key managers from a certificate chain, in any order, and the private key of its leaf.
+     */
     public static KeyManagerFactory keyManagers(List<X509Certificate> certificates, Path keyFile)
             throws IOException {
         List<X509Certificate> chain = sortIntoChain(certificates);
@@ -144,7 +146,8 @@ public final class Pem {
         try {
             KeyStore store = KeyStore.getInstance("JKS");
             store.load(null, null);
-            store.setKeyEntry("own", key, NO_PASSWORD, chain.toArray(X509Certificate[]::new));
+            store.setKeyEntry(
+                    "private-key", key, NO_PASSWORD, chain.toArray(X509Certificate[]::new));
             KeyManagerFactory keys = KeyManagerFactory.getInstance("SunX509");
             keys.init(store, NO_PASSWORD);
             return keys;
@@ -167,13 +170,13 @@ public final class Pem {
             try {
                 return KeyFactory.getInstance(type).generatePrivate(spec(block));
             } catch (GeneralSecurityException | VertxException | IllegalArgumentException _) {
-                // The JDK cannot tell a key's type, except by trying.
+                // Tries the next type, because the JDK cannot detect a key's type.
             }
         }
         throw new IOException("its key is corrupt, or not an RSA, EC, Ed25519 or Ed448 key");
     }
 
-    /** The JDK reads only PKCS #8, and Vert.x the two older forms that OpenSSL writes. */
+    /** The JDK parses only PKCS #8, so Vert.x parses OpenSSL's two older formats. */
     private static KeySpec spec(MatchResult block) {
         byte[] der = Base64.getMimeDecoder().decode(block.group(2));
         return switch (block.group(1)) {

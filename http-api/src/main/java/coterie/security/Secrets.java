@@ -14,12 +14,14 @@ public record Secrets(List<String> lines) {
 
     public static final Secrets NONE = new Secrets(List.of());
 
-    /** Whoever listens to a handshake can try secrets at leisure, so short ones are rejected. */
+    /**
+     * Short secrets are rejected, because an eavesdropper on a handshake can guess them offline.
+     */
     public static final int MIN_LENGTH = 24;
 
     private static final int MAX_BYTES = 4_096;
 
-    /** Blank lines, blanks around a line and a byte order mark are left out. */
+    /** Ignores empty lines, surrounding whitespace and a byte order mark. */
     public static Secrets read(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(MAX_BYTES + 1);
@@ -45,9 +47,7 @@ public record Secrets(List<String> lines) {
         }
     }
 
-    /**
-     * Whether the text is one of them; the time that this takes tells nothing of how near it is.
-     */
+    /** Compares in constant time, to prevent timing attacks. */
     public boolean contains(String text) {
         boolean matches = false;
         for (String line : lines) {

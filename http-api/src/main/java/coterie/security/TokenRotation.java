@@ -20,7 +20,7 @@ public final class TokenRotation {
 
     private TokenRotation() {}
 
-    /** The credential under its holder's name. */
+    /** Returns the credential with the rotation suffix removed from its name. */
     public static Credential withoutRotationSuffix(Credential stored) {
         int generation = generation(stored);
         if (generation == 0) {

@@ -37,7 +37,7 @@ final class BackgroundAppender extends AsyncAppenderBase<ILoggingEvent> {
         this.logger = context.getLogger(Logging.class);
     }
 
-    /** Starts one that writes to the target, under the target's name. */
+    /** Starts an appender that writes to the target, and has the target's name. */
     static BackgroundAppender wrap(Appender<ILoggingEvent> target, LoggerContext context) {
         BackgroundAppender appender = new BackgroundAppender(context);
         appender.setName(target.getName());

@@ -38,18 +38,18 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
  */
 public final class Logging extends ContextAwareBase implements Configurator {
 
-    /** The logger that tells what admins do, whatever the level. */
+    /** The logger for administrative actions. It is independent of the log level. */
     public static final String AUDIT = "coterie.audit";
 
     private static final int AUDIT_RETENTION_DAYS = 400;
 
-    /** How long a process waits for an output that nobody reads. */
+    /** The maximum wait for a blocked log output. */
     public static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
     private static final List<BackgroundAppender> BACKGROUND_APPENDERS =
             new CopyOnWriteArrayList<>();
 
-    /** Control characters are replaced, so that no client writes a line of its own. */
+    /** Control characters are replaced, so that a client cannot forge log lines. */
     private static final String PATTERN =
             "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} [%thread] %level %logger - "
                     + "%replace(%msg){'[\\x00-\\x1f\\x7f]', '?'}%replace( %mdc){'^ $', ''}%n";
@@ -72,10 +72,10 @@ public final class Logging extends ContextAwareBase implements Configurator {
     }
 
     /**
-     * From now on the process logs as the settings say, and in the background, so that a full pipe
-     * or a slow disk blocks no event loop. It must {@link #flush} before it exits.
+     * Applies the settings, and makes logging asynchronous, so that a full pipe or a slow disk
+     * cannot block an event loop. The process must call {@link #flush} before it exits.
      *
-     * @throws IOException where the audit file cannot be written
+     * @throws IOException if the audit file cannot be written
      */
     public static void apply(TelemetrySettings settings) throws IOException {
         // OpenTelemetry logs through java.util.logging, which would print its own format.
@@ -134,7 +134,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
         }
     }
 
-    /** Sets the least level of Coterie's own messages. */
+    /** Sets the minimum level of Coterie's own loggers. */
     public static void setLevel(String level) {
         ((Logger) LoggerFactory.getLogger("coterie")).setLevel(Level.toLevel(level));
     }
@@ -144,7 +144,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
         appender.setName("stderr");
         appender.setContext(context);
         appender.setEncoder(encoder(context, isJson));
-        // A print stream hides failures, so logging goes on once a full disk has room again.
+        // A PrintStream swallows I/O errors, so logging resumes once a full disk has space again.
         appender.setOutputStream(
                 new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8));
         appender.start();
@@ -153,7 +153,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
 
     private static Appender<ILoggingEvent> dailyRollingFile(
             LoggerContext context, Path file, boolean isJson) throws IOException {
-        // Logback would go on in silence without the file.
+        // Fails early if the file is not writable, which Logback would silently ignore.
         Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND).close();
         RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
         appender.setName("audit");

@@ -27,7 +27,7 @@ public final class Spans implements AutoCloseable {
 
     private static final TextMapGetter<UnaryOperator<@Nullable String>> HEADERS =
             new TextMapGetter<>() {
-                @SuppressWarnings("deprecation") // the interface still asks for it
+                @SuppressWarnings("deprecation") // still required by the interface
                 @Override
                 public Iterable<String> keys(UnaryOperator<@Nullable String> headers) {
                     return W3CTraceContextPropagator.getInstance().fields();
@@ -44,7 +44,7 @@ public final class Spans implements AutoCloseable {
     private final Tracer tracer;
     private final NodeId self;
 
-    /** Null where no traces are wanted. */
+    /** Returns null if tracing is disabled. */
     public static @Nullable Spans of(TelemetrySettings settings, NodeId self) {
         SdkTracerProvider provider = TraceExport.provider(settings, self);
         return provider == null ? null : new Spans(provider, self);
@@ -56,7 +56,10 @@ public final class Spans implements AutoCloseable {
         this.tracer = provider.get("coterie");
     }
 
-    /** Begins a request's span below its {@code traceparent}; null where it is not to be traced. */
+    /**
+     * Starts a request's span as a child of its {@code traceparent}. Returns null if the request is
+     * not sampled.
+     */
     public @Nullable ActiveSpan begin(String operation, UnaryOperator<@Nullable String> headers) {
         Instant now = Instant.now();
         Span span =
@@ -86,8 +89,8 @@ public final class Spans implements AutoCloseable {
         }
 
         /**
-         * The request is read in, and its steps begin. Keys may be personal, so only the bucket is
-         * told.
+         * Marks the time from which the request's steps are measured. Only the bucket is recorded,
+         * because keys may contain personal data.
          */
         public void startStepTiming(String bucket) {
             stepsStartTime = Instant.now();
@@ -128,7 +131,7 @@ public final class Spans implements AutoCloseable {
         }
     }
 
-    /** Sends what waits, if the collector takes it at once. */
+    /** Flushes pending spans, waiting at most two seconds. */
     @Override
     public void close() {
         provider.shutdown().join(2, TimeUnit.SECONDS);

@@ -7,10 +7,7 @@ public final class NameSuggester {
 
     private NameSuggester() {}
 
-    /**
-     * The name with the fewest insertions, deletions and replacements of characters away
-     * (Levenshtein, 1966).
-     */
+    /** The name with the smallest Levenshtein distance from the input. */
     public static String nearest(String input, List<String> names) {
         String nearest = names.getFirst();
         int minDistance = Integer.MAX_VALUE;

@@ -28,7 +28,7 @@ public final class Quantities {
     private Quantities() {}
 
     /**
-     * The time as {@link #parseDuration} reads it, in the largest unit that leaves no remainder.
+     * Formats a duration for {@link #parseDuration}, in the largest unit that leaves no remainder.
      */
     public static String formatDuration(long millis) {
         return TIME_UNITS.entrySet().stream()
@@ -39,9 +39,9 @@ public final class Quantities {
     }
 
     /**
-     * The bytes.
+     * Parses a size.
      *
-     * @throws IllegalArgumentException where the text is no size
+     * @throws IllegalArgumentException if the text is not a valid size
      */
     public static long parseBytes(String text) {
         Matcher matcher = NUMBER_AND_UNIT.matcher(text.strip());
@@ -58,9 +58,9 @@ public final class Quantities {
     }
 
     /**
-     * The time.
+     * Parses a duration.
      *
-     * @throws IllegalArgumentException where the text is no time
+     * @throws IllegalArgumentException if the text is not a valid duration
      */
     public static Duration parseDuration(String text) {
         Matcher matcher = NUMBER_AND_UNIT.matcher(text.strip());

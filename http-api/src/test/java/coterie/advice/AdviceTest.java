@@ -17,8 +17,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class AdviceTest {
 
     /**
-     * The coordinator stores in 1 ms, and the others are heard after 3 and 21 ms. One way takes 1
-     * ms, so they have the write after 2 and 20 ms.
+     * The coordinator stores the write in 1 ms, and the other replicas' acknowledgements arrive
+     * after 3 and 21 ms. The one-way latency is 1 ms, so they have the write after 2 and 20 ms.
      */
     private static WriteSample sample(int w, int fresh) {
         return new WriteSample(
@@ -72,7 +72,7 @@ class AdviceTest {
         "0, 99, 50, 2, 1",
         "18, 99, 50, 1, 1",
         "18, 99.5, 50, 1, 1",
-        // 200 samples cannot vouch for more.
+        // 200 samples cannot show that more than 99.5% of reads are fresh.
         "18, 99.6, 50, 3, 1",
         "0, 100, 99, 1, 3"
     })

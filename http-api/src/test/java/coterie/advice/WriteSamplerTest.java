@@ -16,7 +16,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /**
- * On whole nodes in virtual time, where a message, even to its sender, takes 1 ms and a sync 2 ms.
+ * Runs complete nodes in virtual time. Every message takes 1 ms, including one from a node to
+ * itself, and a sync takes 2 ms.
  */
 class WriteSamplerTest {
 
@@ -51,11 +52,11 @@ class WriteSamplerTest {
 
     @Test
     void sampleRecordsReplicaLatenciesAndFreshCount() {
-        advanceMillis(50); // the disks are busy with the start
+        advanceMillis(50); // lets the start-up disk writes finish
         cluster.setMessageFilter((to, message) ->
                 !(to.value().equals("n3") && message instanceof WriteRequest.Replicate));
         write(2, 1);
-        assertThat(sampler.samples()).as("while n3 may still answer").isEmpty();
+        assertThat(sampler.samples()).as("while n3 may still reply").isEmpty();
         cluster.crash("n3");
         advanceMillis(10);
 

@@ -55,7 +55,7 @@ class SafetyAssessmentTest {
         responses.put(new NodeId(member), new MemberResponse<>(state, null));
     }
 
-    /** Whoever has said nothing else is well. */
+    /** Members without a configured response count as healthy. */
     private SafetyAssessment assess(int members, Integer... replicaCounts) {
         List<Member> ringMembers =
                 IntStream.rangeClosed(1, members)

@@ -45,7 +45,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The API over a fake store, on a free port. */
+/** A test server that runs the HTTP API over a fake store, on a free port. */
 public final class ApiServer implements AutoCloseable {
 
     public static final int MAX_VALUE_BYTES = 1_000;
@@ -64,13 +64,13 @@ public final class ApiServer implements AutoCloseable {
     public final LongAdder bytesRead = new LongAdder();
     public final LongAccumulator largestWriteBytes = new LongAccumulator(Math::max, 0);
 
-    /** Whether its one shard has lost its disk. */
+    /** Whether the only shard reports a disk failure. */
     public volatile boolean hasDiskFailure;
 
-    /** Thrown where the node is asked for its version. */
+    /** If set, thrown when the node's version is read. */
     public volatile @Nullable Error versionFailure;
 
-    /** Runs between the two pieces of a backup. Without it, backups fail. */
+    /** Runs between the two chunks of a backup. If null, backups fail. */
     public volatile @Nullable Runnable duringBackup;
 
     private final Vertx vertx = Vertx.vertx();
@@ -82,7 +82,6 @@ public final class ApiServer implements AutoCloseable {
         this(members, new FakeStrongKeys());
     }
 
-    /** One with these strong keys. */
     public ApiServer(int members, StrongKeys strong) {
         this(
                 members,
@@ -91,7 +90,6 @@ public final class ApiServer implements AutoCloseable {
                 new AccessPolicy(Secrets.NONE, false, false));
     }
 
-    /** One with these limits and this access policy. */
     public ApiServer(ClientLimits limits, AccessPolicy access) {
         this(3, new FakeStrongKeys(), limits, access);
     }
@@ -150,7 +148,7 @@ public final class ApiServer implements AutoCloseable {
         edge.mount(rpc.apply(edge, dependencies));
     }
 
-    /** Notes how many bytes are read and written at a time, as they pass the socket. */
+    /** Records the total bytes read from the socket, and the size of the largest write. */
     private void onConnection(HttpConnection connection) {
         ((ConnectionBase) connection)
                 .channel()
@@ -190,7 +188,7 @@ public final class ApiServer implements AutoCloseable {
         return new RawClient(port);
     }
 
-    /** One request on a connection of its own. */
+    /** Sends one request on a new connection. */
     public RawClient.Response request(String method, String target, String... headers) {
         try (RawClient client = client()) {
             return client.request(method, target, headers);
@@ -295,7 +293,7 @@ public final class ApiServer implements AutoCloseable {
         }
     }
 
-    /** Each member says what this node says, but n3 is out of reach. */
+    /** Returns this node's report for every member except n3, which is unreachable. */
     private static final class LoopbackReportService implements ReportService {
         private volatile Reporter reporter = (_, _) -> {};
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a client can do wrong, and what it is told. */
+/** Invalid requests and their error responses. */
 public class BadInputTest {
 
     private static final String OVERSIZED_VALUE = "x".repeat(ApiServer.MAX_VALUE_BYTES + 1);
@@ -251,7 +251,7 @@ public class BadInputTest {
             assertThat(response.json().get("limit").asInt()).isEqualTo(ApiServer.MAX_VALUE_BYTES);
             assertThat(response.header("Connection")).isEqualTo("close");
         }
-        // A client that sends its whole body first finds the answer, too.
+        // A client that sends its whole body before reading also receives the response.
         assertProblem(api.put("/v1/kv/b/k", "x".repeat(3_000_000)), 413, "value-too-large");
         assertThat(api.put("/v1/kv/b/k", "x".repeat(ApiServer.MAX_VALUE_BYTES)).status())
                 .isEqualTo(204);

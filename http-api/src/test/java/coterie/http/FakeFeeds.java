@@ -11,7 +11,10 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Feeds and watches that a test responds to by hand. */
+/**
+ * Fake change feeds that queue the listeners of page requests and watches, so that a test can
+ * invoke them.
+ */
 public final class FakeFeeds implements ChangeFeeds {
     public final BlockingQueue<Consumer<FeedOutcome>> pageListeners = new LinkedBlockingQueue<>();
     public final BlockingQueue<Runnable> watchListeners = new LinkedBlockingQueue<>();

@@ -11,7 +11,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
-/** A node's debt as a test wants it. */
+/** A repair status whose hints and pending repairs a test sets. */
 public final class FakeRepairStatus implements RepairStatus {
 
     public static final long NOW_MILLIS = 1_795_255_200_123L;

@@ -48,8 +48,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store in memory with the real rules of causality, which answers from a thread of its own, as a
- * shard would.
+ * An in-memory store with the real causality rules. Like a shard, it responds from another thread.
  */
 public final class FakeStore implements KeyValueStore, ClusterView, ClusterChanges {
 
@@ -76,13 +75,12 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
 
     public final BlockingQueue<Runnable> heldResponses = new LinkedBlockingQueue<>();
 
-    /** The read, counted from 1, that ends in an exception. */
+    /** The number of the read that throws, counted from 1. */
     public volatile int failingGetNumber;
 
-    /** Whether writes end in an exception. */
     public volatile boolean throwsOnPut;
 
-    /** How long a write takes its caller. */
+    /** How long a write blocks the calling thread. */
     public volatile long writeDelayNanos;
 
     public volatile long clusterMillis = Value.NO_TIME;
@@ -138,7 +136,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     public synchronized void get(GetRequest request, Consumer<ReadOutcome> listener) {
         gets.add(request);
         if (gets.size() == failingGetNumber) {
-            throw new IllegalStateException("on purpose");
+            throw new IllegalStateException("injected read failure");
         }
         ReadOutcome outcome =
                 nextRead != null
@@ -157,7 +155,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     public synchronized void put(PutRequest request, Consumer<WriteOutcome> listener) {
         puts.add(request);
         if (throwsOnPut) {
-            throw new IllegalStateException("on purpose");
+            throw new IllegalStateException("injected write failure");
         }
         for (long startNanos = System.nanoTime();
                 System.nanoTime() - startNanos < writeDelayNanos; ) {
@@ -190,7 +188,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
                     Change.Remove _,
                     Change.VersionMismatch _,
                     Change.HintDropped _ ->
-                    throw new IllegalStateException("a write always stores");
+                    throw new IllegalStateException("expected the write to be stored or rejected");
         };
     }
 
@@ -280,7 +278,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
         return dead.containsAll(previousReleaseMembers);
     }
 
-    /** As a cluster of which every member answers would. */
+    /** Applies the command as a healthy cluster would. */
     private ProposalResult applyProposal(Command command) {
         CommandResult applied =
                 (undeliveredMetadata == null ? metadata : undeliveredMetadata).apply(command);
@@ -291,7 +289,10 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
                 : new ProposalResult.Rejected(applied.rejection());
     }
 
-    /** From now on this node is behind: the cluster agrees on this, and it does not hear of it. */
+    /**
+     * Commits a command in the cluster, but leaves this node's metadata stale until its next
+     * proposal.
+     */
     public synchronized void commitWithoutNotifying(Command command) {
         undeliveredMetadata =
                 (undeliveredMetadata == null ? metadata : undeliveredMetadata)
@@ -299,7 +300,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
                         .state();
     }
 
-    /** Has a command agreed on at once. */
+    /** Applies a command to the metadata immediately. */
     public synchronized void commit(Command command) {
         metadata = metadata.apply(command).state();
     }
@@ -350,7 +351,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
 
         @Override
         public void renewIncarnation() {
-            throw new IllegalStateException("nobody else issues dots here");
+            throw new IllegalStateException("the fake store never renews its incarnation");
         }
     }
 }

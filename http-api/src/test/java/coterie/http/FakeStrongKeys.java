@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Strong keys in memory, which answer from a thread of their own, as a shard would. */
+/** In-memory strong keys. Like a shard, they respond from another thread. */
 public final class FakeStrongKeys implements StrongKeys {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -38,21 +38,24 @@ public final class FakeStrongKeys implements StrongKeys {
     public final List<StrongRequest> requests = new ArrayList<>();
     public final List<ListRequest> listRequests = new ArrayList<>();
 
-    /** What the next request ends in, whatever it asks for. */
+    /** If set, overrides the outcome of the next request. */
     public @Nullable StrongOutcome nextOutcome;
 
     final List<TransactionRequest> transactions = new ArrayList<>();
 
-    /** What the next transactions end in; any further one commits and changes nothing. */
+    /**
+     * The outcomes of the next transactions. Once empty, transactions commit without changing
+     * anything.
+     */
     public final Queue<TransactionOutcome> nextTransactionOutcomes = new ConcurrentLinkedQueue<>();
 
     /** Runs once, between the next request and its response. */
     public volatile @Nullable Runnable beforeNextResponse;
 
-    /** What the next snapshot ends in. */
+    /** If set, overrides the outcome of the next snapshot. */
     public @Nullable SnapshotOutcome nextSnapshot;
 
-    /** What the next listing ends in. */
+    /** If set, overrides the outcome of the next listing. */
     public @Nullable ListOutcome nextList;
 
     @Override
@@ -78,13 +81,13 @@ public final class FakeStrongKeys implements StrongKeys {
                 });
     }
 
-    /** Waits until so many requests have come, and fails where they do not. */
+    /** Waits until this many requests have arrived, and fails after a timeout. */
     public synchronized void awaitRequests(int count) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
         while (requests.size() < count) {
             long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
             if (remainingMillis <= 0) {
-                throw new AssertionError("only " + requests.size() + " requests came");
+                throw new AssertionError("only " + requests.size() + " requests arrived");
             }
             wait(remainingMillis);
         }
@@ -159,7 +162,7 @@ public final class FakeStrongKeys implements StrongKeys {
         Thread.ofVirtual().start(() -> listener.accept(outcome));
     }
 
-    /** All transactions that have come. */
+    /** All transactions received so far. */
     public synchronized List<TransactionRequest> transactions() {
         return List.copyOf(transactions);
     }

@@ -29,12 +29,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** {@code docs/http-api.md} and {@code openapi.json} name what the code has, and nothing else. */
+/** Checks that {@code docs/http-api.md} and {@code openapi.json} match the code. */
 class HttpApiPageTest {
 
     private static final ManualPage PAGE = ManualPage.named("http-api");
 
-    /** Where the code names a header, or gives an answer one. */
+    /** Matches header names in source code. */
     private static final Pattern HEADER =
             Pattern.compile(
                     "\"((?:Coterie|Sec|X|Content-Security|Cross-Origin|Last)-[\\w-]+)\""
@@ -108,7 +108,7 @@ class HttpApiPageTest {
                 HEADER.matcher(Files.readString(file))
                         .results()
                         .flatMap(match -> Stream.of(match.group(1), match.group(2), match.group(3)))
-                        .filter(name -> name != null && !name.equals("CLOSE")) // a value
+                        .filter(name -> name != null && !name.equals("CLOSE")) // not a header name
                         .forEach(name -> inCode.add(lowerCase(name)));
             }
         }

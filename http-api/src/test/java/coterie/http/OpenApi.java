@@ -13,12 +13,12 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code openapi.json} says, held against the answers that tests get. */
+/** Validates the responses that tests receive against {@code openapi.json}. */
 final class OpenApi {
 
     static final JsonNode DOCUMENT = read("openapi.json");
 
-    /** No operation names them, since any answer may have them. */
+    /** Headers that any response may have, so operations do not declare them. */
     private static final Set<String> COMMON_HEADERS =
             Set.of(
                     "date",
@@ -32,7 +32,7 @@ final class OpenApi {
                     "x-content-type-options",
                     "x-request-id");
 
-    /** Any request may be answered so, which is the operations' {@code default}. */
+    /** Statuses that any request may get. An operation's {@code default} response covers them. */
     private static final Set<Integer> DEFAULT_STATUSES = Set.of(400, 414, 417, 431, 500);
 
     private OpenApi() {}
@@ -45,7 +45,7 @@ final class OpenApi {
         }
     }
 
-    /** Fails where an answer has a status, header or member that its operation does not name. */
+    /** Fails if a response has a status, header or field that its operation does not declare. */
     static void assertMatchesSpecification(
             String method, String target, RawClient.Response actual) {
         JsonNode operation = operation(method, target);
@@ -60,13 +60,13 @@ final class OpenApi {
                 declared == null && DEFAULT_STATUSES.contains(actual.status())
                         ? responses.get("default")
                         : declared;
-        assertThat(response).as(request + " answers " + actual.status()).isNotNull();
+        assertThat(response).as(request + " responds " + actual.status()).isNotNull();
         JsonNode described = resolved(response);
         for (String header : actual.headers().keySet()) {
             assertThat(
                             COMMON_HEADERS.contains(header)
                                     || declaresHeader(described.path("headers"), header))
-                    .as(request + " answers " + actual.status() + " with " + header)
+                    .as(request + " responds " + actual.status() + " with " + header)
                     .isTrue();
         }
         if (actual.body().length > 0) {
@@ -99,10 +99,10 @@ final class OpenApi {
     private static void assertBody(String request, JsonNode content, RawClient.Response response) {
         String type = response.requiredHeader("Content-Type").replaceFirst(";.*", "");
         JsonNode described = content.has(type) ? content.get(type) : content.get("*/*");
-        assertThat(described).as(request + " answers with " + type).isNotNull();
+        assertThat(described).as(request + " responds with " + type).isNotNull();
         if (type.endsWith("json") && !type.endsWith("ndjson") && content.has(type)) {
             assertThat(findViolation(described.get("schema"), response.json(), "$"))
-                    .as(request + " answers " + response.text())
+                    .as(request + " responds " + response.text())
                     .isNull();
         }
     }
@@ -113,8 +113,8 @@ final class OpenApi {
     }
 
     /**
-     * The first place at which a value is not as its schema says, or null. It knows as much of JSON
-     * Schema as the document uses, and takes a member that no schema names for a difference.
+     * Describes the first schema violation, or returns null. Supports only the JSON Schema features
+     * that the document uses, and treats an undeclared field as a violation.
      */
     private static @Nullable String findViolation(
             JsonNode reference, JsonNode value, String jsonPath) {
@@ -168,7 +168,7 @@ final class OpenApi {
         return null;
     }
 
-    /** Whether the value is of the type, or of one of the types; all are where none is given. */
+    /** Whether the value has the type, or one of the types. A missing type matches every value. */
     private static boolean hasType(JsonNode type, JsonNode value) {
         if (type.isArray()) {
             for (JsonNode alternative : type) {
@@ -187,7 +187,7 @@ final class OpenApi {
             case "boolean" -> value.isBoolean();
             case "null" -> value.isNull();
             case "" -> true;
-            default -> throw new IllegalArgumentException("a schema has the type " + type);
+            default -> throw new IllegalArgumentException("unsupported schema type " + type);
         };
     }
 }

@@ -15,8 +15,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Speaks HTTP/1.1 byte for byte, so that a test says exactly what goes over the wire. What comes
- * back must be as {@code openapi.json} says.
+ * An HTTP/1.1 client that gives a test control over every byte sent. Responses to {@code request}
+ * are validated against {@code openapi.json}.
  */
 public final class RawClient implements AutoCloseable {
 
@@ -40,15 +40,14 @@ public final class RawClient implements AutoCloseable {
         }
     }
 
-    /** What came back. Header names are in lower case. */
-    @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+    /** A received response. Header names are in lower case. */
+    @SuppressWarnings("ArrayRecordComponent") // records of this type are never compared
     public record Response(int status, Map<String, String> headers, byte[] body) {
 
         public @Nullable String header(String name) {
             return headers.get(name.toLowerCase(Locale.ROOT));
         }
 
-        /** The header, which must be there. */
         public String requiredHeader(String name) {
             String value = header(name);
             if (value == null) {
@@ -84,7 +83,7 @@ public final class RawClient implements AutoCloseable {
         }
     }
 
-    /** Ends what this side says; the other may go on. */
+    /** Half-closes the connection, so that the server can still respond. */
     public void endOutput() {
         try {
             socket.shutdownOutput();
@@ -171,7 +170,7 @@ public final class RawClient implements AutoCloseable {
         return line.toString(StandardCharsets.ISO_8859_1);
     }
 
-    /** Whether the other side has closed, without a byte more. */
+    /** Whether the server has closed the connection without sending more data. */
     boolean isClosedByServer() {
         try {
             return in.read() < 0;
@@ -180,7 +179,7 @@ public final class RawClient implements AutoCloseable {
         }
     }
 
-    /** Goes away without a word, as a client whose process dies. */
+    /** Aborts the connection with a TCP reset, like a crashed client. */
     public void reset() {
         try {
             socket.setSoLinger(true, 0);

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 /** A page of the manual. */
 public final class ManualPage {
 
-    /** Set to true, it has tables that are made of the code written again. */
+    /** Whether generated tables are rewritten instead of checked. */
     private static final boolean REGENERATE = Boolean.getBoolean("coterie.renew");
 
     private static final Path DOCS =
@@ -44,7 +44,7 @@ public final class ManualPage {
         }
     }
 
-    /** The lines from a heading to the next one of its rank or above. */
+    /** The lines from a heading to the next heading of the same or a higher level. */
     public List<String> section(String heading) {
         int from = lines.indexOf(heading);
         if (from < 0) {
@@ -59,7 +59,7 @@ public final class ManualPage {
         return lines.subList(from + 1, to);
     }
 
-    /** The cells of the rows of all tables in a section, without the tables' heads. */
+    /** The cells of all table rows in a section, without header rows. */
     public List<List<String>> rows(String heading) {
         List<String> section = section(heading);
         List<List<String>> rows = new ArrayList<>();
@@ -75,8 +75,8 @@ public final class ManualPage {
     }
 
     /**
-     * Fails where the section's table is not this one; or writes it there, where the tests run with
-     * {@code -Dcoterie.renew=true}.
+     * Fails if the section's table differs from this one. With {@code -Dcoterie.renew=true},
+     * rewrites the table instead.
      */
     public void assertTable(String heading, List<String> table) {
         List<String> section = section(heading);
@@ -91,7 +91,7 @@ public final class ManualPage {
         List<String> existingTable = section.subList(from, to);
         if (!REGENERATE) {
             assertThat(existingTable)
-                    .as("%s of %s; -Dcoterie.renew=true has the test write it", heading, file)
+                    .as("%s of %s; -Dcoterie.renew=true regenerates it", heading, file)
                     .isEqualTo(table);
             return;
         }
@@ -104,7 +104,7 @@ public final class ManualPage {
         }
     }
 
-    /** What stands in a cell or a line as code, in order. */
+    /** The contents of the inline code spans in the text, in order. */
     public static Set<String> codeSpans(String text) {
         Set<String> code = new LinkedHashSet<>();
         CODE.matcher(text).results().map((MatchResult match) -> match.group(1)).forEach(code::add);

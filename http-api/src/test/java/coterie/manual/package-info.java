@@ -1,4 +1,4 @@
-/** Reads the pages below {@code docs/}, so that tests hold them to what the code has. */
+/** Reads the pages below {@code docs/}, so that tests can check them against the code. */
 @NullMarked
 package coterie.manual;
 

@@ -35,15 +35,16 @@ class KubernetesTest {
     @TempDir private Path directory;
 
     private Shell fakePod(String name) throws Exception {
-        Shell shell =
-                new Shell(directory)
-                        .with("PATH", directory + ":" + System.getenv("PATH"))
-                        .with("POD_NAME", name)
-                        .with("POD_NAMESPACE", "ns")
-                        .with("POD_UID", "aa-1")
-                        .with("FOUNDING", true)
-                        .with("TMPDIR", directory)
-                        .with("SERVICE_ACCOUNT", directory);
+        /* FOUNDING tells start.sh that the initial pods may bootstrap a new cluster. */ Shell
+                shell =
+                        new Shell(directory)
+                                .with("PATH", directory + ":" + System.getenv("PATH"))
+                                .with("POD_NAME", name)
+                                .with("POD_NAMESPACE", "ns")
+                                .with("POD_UID", "aa-1")
+                                .with("FOUNDING", true)
+                                .with("TMPDIR", directory)
+                                .with("SERVICE_ACCOUNT", directory);
         for (MatchResult variable :
                 Pattern.compile("(COTERIE_\\w+)=(\\S+)")
                         .matcher(Files.readString(Shell.ROOT.resolve("Dockerfile")))
@@ -347,7 +348,10 @@ class KubernetesTest {
                 .isNotEqualTo(annotationsAfterUpdate("n: 5"));
     }
 
-    /** Process 1 gets only the signals that it handles, and an unhandled one gives status 143. */
+    /**
+     * In a container the script is PID 1, which ignores signals that have no handler. Here, a
+     * missing handler would show as exit status 143.
+     */
     @Test
     void aPodThatWaitsForTheClusterHandlesSigterm() throws Exception {
         Shell pod = fakePod("coterie-3");

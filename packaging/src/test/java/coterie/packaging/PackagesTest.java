@@ -51,7 +51,10 @@ class PackagesTest {
         }
     }
 
-    /** Follows links instead of listing directories, which may hold a user's own files. */
+    /**
+     * Returns the targets of all relative links that are reachable from the page. It does not list
+     * directories, which may hold a user's own files.
+     */
     private static List<Path> linkTargets(Path page, Set<Path> visited) throws IOException {
         List<Path> targets = new ArrayList<>();
         if (page.toString().endsWith(".md") && Files.exists(page) && visited.add(page)) {

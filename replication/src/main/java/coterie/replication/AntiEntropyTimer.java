@@ -9,10 +9,15 @@ final class AntiEntropyTimer {
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    /** The share of the interval by which nodes that started together drift apart. */
+    /**
+     * Each interval is randomly shortened by up to 1/8, so that nodes that started together drift
+     * apart.
+     */
     private static final int JITTER_DIVISOR = 8;
 
-    /** Fewer hints on one shard are cheap to repair twice. */
+    /**
+     * With fewer hints on a shard, it is cheap to send their records both as hints and by repair.
+     */
     static final int MIN_BACKLOG_HINTS = 256;
 
     private final ShardContext shard;
@@ -21,15 +26,15 @@ final class AntiEntropyTimer {
     private boolean skippedLastRound;
 
     /**
-     * @param shard on whose mailbox it runs
-     * @param roundStarter has all shards begin the round of a number
+     * @param shard the shard on whose mailbox the timer runs
+     * @param roundStarter starts the round with the given number on all shards
      */
     AntiEntropyTimer(ShardContext shard, IntConsumer roundStarter) {
         this.shard = shard;
         this.roundStarter = roundStarter;
     }
 
-    /** Begins one at each interval from now on, if that is wanted. */
+    /** Schedules the next periodic round, if repair is enabled. */
     void start() {
         RepairSettings settings = shard.settings().repair();
         if (settings.enabled()) {
@@ -40,8 +45,9 @@ final class AntiEntropyTimer {
     }
 
     /**
-     * A round would send the same records as the hints, at a higher cost. It is never skipped twice
-     * in a row, so hints that are stuck cannot stop anti-entropy repair.
+     * Skips the round while a backlog of hints is being delivered, because it would send the same
+     * records at a higher cost. Two consecutive rounds are never skipped, so stuck hints cannot
+     * stop anti-entropy repair.
      */
     void onIntervalElapsed() {
         skippedLastRound = !skippedLastRound && isDeliveringBacklog();
@@ -51,14 +57,14 @@ final class AntiEntropyTimer {
         start();
     }
 
-    /** Keys are spread evenly, so one shard stands for all. */
+    /** Checks only one shard, which is representative because keys are spread evenly. */
     private boolean isDeliveringBacklog() {
         return shard.engine().hintBacklogs().stream()
                 .anyMatch(count ->
                         count.hints() >= MIN_BACKLOG_HINTS && shard.isResponsive(count.target()));
     }
 
-    /** Begins one now, and returns its number. */
+    /** Starts a round now, and returns its number. */
     int startRound() {
         roundNumber++;
         roundStarter.accept(roundNumber);

@@ -6,7 +6,10 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 import java.util.function.Consumer;
 
-/** Rejects requests for collections until every member places their keys in the same way. */
+/**
+ * Rejects requests for collections until every member runs a version that assigns their keys to the
+ * same partitions.
+ */
 record CollectionSupportCheck(ClusterView cluster, Shards shards) {
 
     boolean checkBucket(String bucket, Consumer<? super Failure> onRejected) {

@@ -24,10 +24,10 @@ import java.util.function.BiConsumer;
  */
 final class EpochFilter {
 
-    /** The most requests that wait for a newer ring; more are rejected. */
+    /** The maximum number of requests that wait for a newer ring. Further requests are rejected. */
     static final int MAX_PARKED = 1_024;
 
-    /** After which nobody waits for the answer to a request that has waited here. */
+    /** A parked request is dropped after this time, because its sender has stopped waiting. */
     static final long TIMEOUT_NANOS = 5_000_000_000L;
 
     private final ShardContext shard;
@@ -36,8 +36,8 @@ final class EpochFilter {
     private Deque<ParkedRequest> parked = new ArrayDeque<>(0);
 
     /**
-     * @param coordinator of the writes that others forward
-     * @param handler serves the requests that are let in
+     * @param coordinator coordinates the writes that other nodes forward
+     * @param handler serves the admitted requests
      */
     EpochFilter(
             ShardContext shard,
@@ -65,7 +65,10 @@ final class EpochFilter {
         }
     }
 
-    /** Whose answer stands already, by whatever ring it was given. */
+    /**
+     * Whether the request repeats a forwarded write. It must get the original reply, whatever its
+     * epoch.
+     */
     private boolean isDuplicate(NodeId from, PeerRequest<?> request) {
         return request instanceof WriteRequest.ForwardWrite write
                 && coordinator.isDuplicate(from, write);
@@ -100,7 +103,7 @@ final class EpochFilter {
         }
     }
 
-    /** Serves those that have waited for this ring. */
+    /** Retries the parked requests against the new ring. */
     void onRingChanged() {
         Deque<ParkedRequest> previouslyParked = parked;
         parked = new ArrayDeque<>(0);
@@ -113,8 +116,8 @@ final class EpochFilter {
     }
 
     /**
-     * Whether copies of what the request is about may be kept where it says, by any ring in force.
-     * Reads are answered by anybody.
+     * Whether the replica that the request names may store its partition under any active ring.
+     * Always true for reads, which any node can serve.
      */
     private boolean targetsValidReplica(PeerRequest<?> request) {
         NodeId replica = request.targetReplica(shard.self());

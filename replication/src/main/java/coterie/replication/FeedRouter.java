@@ -28,7 +28,7 @@ record FeedRouter(Shards shards, KeyValueStore ordinaryKeys, StrongKeyRouter str
     @Override
     public Runnable changes(FeedRequest request, Consumer<FeedOutcome> listener) {
         ChangeFilter filter = request.filter();
-        // The parts of a feed go to different shards.
+        // Consumers of different partition ranges of one feed are spread over the shards.
         int rangeIndex =
                 filter.firstPartition() / (filter.endPartition() - filter.firstPartition());
         Shard shard = shards.byHash(filter.bucket().hashCode() + rangeIndex);

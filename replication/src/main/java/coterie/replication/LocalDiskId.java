@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads or assigns the id of the disk that stores this node's promises for strong keys. The id is
- * stored in every partition beside the promises, so that both are lost together. If some partitions
- * have lost it, the whole node gets a new id.
+ * Reads or assigns the id of the disk that stores this node's Paxos promises for strong keys. The
+ * id is stored in every partition beside the promises, so that both are lost together. If some
+ * partitions have lost it, the whole node gets a new id.
  *
  * <p>Runs on the first shard's mailbox.
  */
@@ -23,7 +23,10 @@ final class LocalDiskId {
     private final List<Shard> shards;
     private final Shard firstShard;
 
-    /** One runs at a time, or partitions could keep another id than the last one that was told. */
+    /**
+     * Lookups run one at a time. Otherwise partitions could store a different id from the one last
+     * reported to the registry.
+     */
     private final Deque<Runnable> pendingLookups = new ArrayDeque<>();
 
     private @Nullable DiskRegistry registry;
@@ -34,9 +37,9 @@ final class LocalDiskId {
     }
 
     /**
-     * Looks for the id, and gives one to a disk that has none.
+     * Reads the disk's id, and assigns one if it has none.
      *
-     * @param registry hears of the id once it is durable, and of each that comes later
+     * @param registry is notified of the id once it is durable, and of every later id
      */
     void load(DiskRegistry registry) {
         this.registry = registry;
@@ -53,9 +56,9 @@ final class LocalDiskId {
     }
 
     /**
-     * What was promised since is not known, so the disk counts as another from now on.
+     * Assigns a new id, because the disk may have lost promises.
      *
-     * @param onDurable run once the disk knows that
+     * @param onDurable runs once the new id is durable
      */
     void renew(Runnable onDurable) {
         if (registry == null) {

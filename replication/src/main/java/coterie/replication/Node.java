@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * A complete database node, without its sockets, files and threads.
  *
  * <p>It assembles the shards, and the routers that pass each request and message to the shard that
- * owns the key. The roles that exist once per node (failure detection, the metadata log, ring
+ * owns the key. The components that exist once per node (failure detection, the metadata log, ring
  * changes and rollback detection) run on the first shard. Methods may be called from any thread,
  * unless they say otherwise.
  *
@@ -84,11 +84,10 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     }
 
     /**
-     * A node of a cluster that never changes.
+     * Creates a node of a cluster whose metadata never changes.
      *
-     * @param self this node, a member
-     * @param metadata what the cluster has agreed on
-     * @param shardDependencies one for each storage shard, in the shards' order
+     * @param self this node, which must be a member
+     * @param shardDependencies the dependencies of each shard, in shard order
      */
     public Node(
             NodeId self,
@@ -99,13 +98,13 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     }
 
     /**
-     * @param self this node, a member
-     * @param metadata what the cluster has agreed on, as far as this node knows
-     * @param shardDependencies one for each storage shard, in the shards' order
-     * @param metadataLog by which it learns and changes that, in the first shard's environment, or
-     *     null where nothing ever changes
-     * @param rollbackInputs what the directory says of this node's lives, or null where it is never
-     *     put back
+     * @param self this node, which must be a member
+     * @param metadata the latest cluster metadata that this node knows
+     * @param shardDependencies the dependencies of each shard, in shard order
+     * @param metadataLog the log that changes the metadata, which runs in the first shard's
+     *     environment; null if the metadata never changes
+     * @param rollbackInputs the data directory's record of this node's earlier runs; null if the
+     *     directory is never restored from a copy
      */
     public Node(
             NodeId self,
@@ -194,7 +193,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
                 .toList();
     }
 
-    /** Begins to watch the other members, and to repair. */
+    /** Starts the shards, repair, failure detection and the other node-wide components. */
     public void start() {
         shards.postToAll(Shard::start);
         repair.start();
@@ -210,8 +209,9 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     @Override
     public void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
         if (metadataLog == null) {
-            firstShard.post(
-                    () -> listener.accept(new ProposalResult.NotCommitted("nothing changes here")));
+            firstShard.post(() ->
+                    listener.accept(
+                            new ProposalResult.NotCommitted("this cluster's metadata is fixed")));
         } else {
             shards.postToComponent(
                     metadataLog, log -> log.propose(command, timeoutNanos, listener));
@@ -229,11 +229,12 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     }
 
     /**
-     * Finds out on which disk this node keeps its part of the strong keys. It takes part once the
-     * cluster has agreed on that. To be called before the start.
+     * Reads or assigns the id of the disk that stores this node's strong keys. The node takes part
+     * in strong-key quorums once that id is in the cluster metadata. Call this before {@link
+     * #start}.
      *
-     * @param registry hears of the disk's id once it is durable, and again whenever the node has
-     *     found out that it forgot something
+     * @param registry is notified of the id once it is durable, and again whenever the node detects
+     *     that it has lost data
      */
     public void loadDiskId(DiskRegistry registry) {
         firstShard.post(() -> diskId.load(registry));
@@ -266,9 +267,9 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     }
 
     /**
-     * From now on requests go by this.
+     * Makes requests use this metadata from now on.
      *
-     * @param metadata no older than what they went by
+     * @param metadata must not be older than the current metadata
      */
     public void adopt(ClusterMetadata metadata) {
         view = View.of(metadata);
@@ -276,7 +277,9 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         adopt(metadata, 0);
     }
 
-    /** One shard after the other, so that all hear of all states in their order. */
+    /**
+     * Updates the shards one after another, so that each shard sees all metadata versions in order.
+     */
     private void adopt(ClusterMetadata metadata, int shardIndex) {
         Shard currentShard = shards.get(shardIndex);
         currentShard.post(() -> {
@@ -292,15 +295,15 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         });
     }
 
-    /** The epoch by which all shards go, each request that is in progress among them. */
+    /** The epoch that all shards have adopted, including their in-flight requests. */
     public Epoch adoptedEpoch() {
         return adoptedEpoch;
     }
 
     /**
-     * Whether this node may answer strict requests by the ring that it knows.
+     * Whether this node may serve strict requests with its current ring.
      *
-     * @param nowNanos by the first shard's clock
+     * @param nowNanos the time on the first shard's clock
      */
     @Override
     public boolean mayServeStrict(long nowNanos) {
@@ -308,9 +311,9 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     }
 
     /**
-     * Whether this node has a lease on the ring, or is none that needs one.
+     * Whether this node holds a ring lease, or does not need one.
      *
-     * @param nowNanos by the first shard's clock
+     * @param nowNanos the time on the first shard's clock
      */
     public boolean hasLease(long nowNanos) {
         return ringController == null || ringController.hasLease(nowNanos);
@@ -328,12 +331,12 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
                 : ringController.unreachableNanos(member);
     }
 
-    /** How far the shards are with what they fetch and hand over. */
+    /** Each shard's progress in fetching and handing over partitions. */
     public List<TransferStatus> transfers() {
         return shards.stream().map(shard -> shard.transferStatus()).toList();
     }
 
-    /** All have come to the epoch: what this node is to hold can be fetched now. */
+    /** Lets the shards fetch their new partitions, once all members have reached the epoch. */
     public void allowFetching(Epoch epoch) {
         shards.postToAll(shard -> shard.transfers().allowFetching(epoch));
     }
@@ -358,7 +361,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         return ClockStatus.of(clock, metadata());
     }
 
-    /** How long the oldest expired value has been due to be freed, or 0. */
+    /** How long the oldest expired value has been waiting to be freed, or 0. */
     public long overdueExpiryMillis() {
         return shards.stream().mapToLong(Shard::overdueExpiryMillis).max().orElse(0);
     }
@@ -378,7 +381,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         return reachability.highestEpoch();
     }
 
-    /** A member has become unreachable, or is back and can be given its hints at once. */
+    /** A member that becomes reachable again is sent its hints immediately. */
     void onReachabilityChanged(NodeId member, boolean isReachable) {
         shards.postToComponent(ringController, RingController::onReachabilityChanged);
         if (isReachable) {
@@ -387,8 +390,9 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     }
 
     /**
-     * Whether this node knows all that it was ever told, as far as its peers can tell: they have
-     * been asked, and nothing is owed from a start with an empty or an old directory any more.
+     * Whether this node has all writes that it ever received, as far as its peers can tell: the
+     * rollback check is complete, and no repair is pending from a start with an empty or outdated
+     * directory.
      */
     public boolean isVerified() {
         return isRollbackCheckDone()
@@ -429,12 +433,12 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
                         repair.oldestHintMillis()));
     }
 
-    /** What the members say about themselves. */
+    /** The service that fetches the members' status reports. */
     public ReportService reports() {
         return firstShard.reporting();
     }
 
-    /** What all shards together may spend now on work that nobody waits for. */
+    /** The current combined rate limit of all shards for background work. */
     public long backgroundBytesPerSecond() {
         return shards.stream().mapToLong(shard -> shard.context().budget().bytesPerSecond()).sum();
     }

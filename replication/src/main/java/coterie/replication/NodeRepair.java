@@ -34,15 +34,15 @@ public final class NodeRepair {
     }
 
     /**
-     * Begins a round of anti-entropy over every partition and peer, at once.
+     * Immediately starts a round of anti-entropy repair over every partition and peer.
      *
-     * @param listener hears the round's number, on the mailbox of a shard
+     * @param listener receives the round's number, on a shard's mailbox
      */
     public void startRound(IntConsumer listener) {
         shards.first().post(() -> listener.accept(timer.startRound()));
     }
 
-    /** How far the last round of anti-entropy has come. */
+    /** The progress of the latest round of anti-entropy repair. */
     public AntiEntropyStatus antiEntropyStatus() {
         return shards.stream()
                 .map(shard -> shard.antiEntropy().status())
@@ -51,9 +51,10 @@ public final class NodeRepair {
     }
 
     /**
-     * What is known of the comparisons of each partition with each peer.
+     * Collects the repair status of each partition with each peer.
      *
-     * @param listener hears of them, by shard, partition and peer, on the mailbox of a shard
+     * @param listener receives the statuses on a shard's mailbox, ordered by shard, partition and
+     *     peer
      */
     public void peerStatuses(Consumer<List<PeerRepairStatus>> listener) {
         collectStatuses(0, new ArrayList<>(), listener);
@@ -72,7 +73,7 @@ public final class NodeRepair {
                 });
     }
 
-    /** What the search for damaged records has done. */
+    /** The progress of the scan for corrupt records. */
     public ScrubStatus scrubStatus() {
         return shards.stream()
                 .map(shard -> shard.scrub().status())
@@ -80,14 +81,18 @@ public final class NodeRepair {
                 .orElse(ScrubStatus.NONE);
     }
 
-    /** A member has said how old its oldest hint is; on the first shard's mailbox. */
+    /**
+     * Passes the age of a member's oldest hint to all shards. Runs on the first shard's mailbox.
+     */
     void onOldestHintReported(NodeId member, long requestedAtNanos, long ageMillis) {
         shards.postToAll(shard ->
                 shard.tombstoneCollector()
                         .onOldestHintReported(member, requestedAtNanos, ageMillis));
     }
 
-    /** The age of this node's oldest hint, see {@link HintAges}; on the first shard's mailbox. */
+    /**
+     * The age of this node's oldest hint; see {@link HintAges}. Runs on the first shard's mailbox.
+     */
     long oldestHintMillis() {
         Environment environment = shards.first().context().environment();
         List<HintBacklog> hints =

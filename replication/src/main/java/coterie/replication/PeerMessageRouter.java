@@ -18,7 +18,7 @@ import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes messages and connection events from peers to the shard or node-wide role that handles
+ * Passes messages and connection events from peers to the shard or node-wide component that handles
  * them.
  */
 record PeerMessageRouter(
@@ -86,7 +86,7 @@ record PeerMessageRouter(
         shards.postToComponent(rollbackGuard, component -> component.onDisconnected(peer));
     }
 
-    /** Changes nothing by itself: the peer counts as disconnected besides. */
+    /** Does nothing, because the transport also reports the peer as disconnected. */
     @Override
     public void onRejectedAsFormerMember(NodeId peer, String detail) {}
 }

@@ -30,7 +30,7 @@ final class Reachability implements GossipPort, GossipListener {
     private volatile Epoch highestEpoch;
 
     /**
-     * @param firstShard the shard on whose mailbox it runs
+     * @param firstShard the shard on whose mailbox this object runs
      */
     Reachability(Node node, Shard firstShard) {
         this.node = node;
@@ -46,7 +46,7 @@ final class Reachability implements GossipPort, GossipListener {
                         this);
     }
 
-    /** The shard goes by another ring: who is gone is forgotten, and who is new is probed. */
+    /** Stops tracking former members, and starts probing new members. */
     void onRingChanged() {
         Set<NodeId> members = shard.rings().metadata().membership().states().keySet();
         gossiper.setMembers(members);
@@ -56,7 +56,7 @@ final class Reachability implements GossipPort, GossipListener {
         highestEpoch = gossiper.highestEpoch();
     }
 
-    /** Probes from now on. */
+    /** Starts probing. */
     void start() {
         gossiper.start();
     }
@@ -78,7 +78,7 @@ final class Reachability implements GossipPort, GossipListener {
         return !unreachableSnapshot.contains(member);
     }
 
-    /** The newest ring that any member was heard to go by. */
+    /** The highest ring epoch that any member has reported. */
     Epoch highestEpoch() {
         return highestEpoch;
     }
@@ -131,13 +131,16 @@ final class Reachability implements GossipPort, GossipListener {
         return shard.epoch();
     }
 
-    /** Keys are spread over the shards evenly, so the first one's load stands for the node's. */
+    /** Keys are spread evenly over the shards, so the first shard's load represents the node's. */
     @Override
     public int load() {
         return firstShard.context().requestLimiter().load();
     }
 
-    /** Over all shards: a tombstone waits for the oldest hint that anybody may still bring. */
+    /**
+     * Covers all shards, because a tombstone cannot be purged while any older hint may still be
+     * delivered.
+     */
     @Override
     public long oldestHintAgeMillis() {
         return node.repair().oldestHintMillis();

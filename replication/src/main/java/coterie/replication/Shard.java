@@ -36,8 +36,8 @@ import coterie.ring.PartitionId;
 import java.util.List;
 
 /**
- * One shard of a node. It creates the roles that serve the shard's partitions, and dispatches each
- * message to its role.
+ * One shard of a node. It creates the components that serve the shard's partitions, and dispatches
+ * each message to the right one.
  *
  * <p>It runs only on its mailbox and shares no mutable state with other shards, so it needs no
  * locks.
@@ -62,9 +62,9 @@ public final class Shard {
     private final FeedIndexer indexer;
 
     /**
-     * @param context what all its roles may know
-     * @param partitions those that the shard has
-     * @param shardCount the number of shards of the node
+     * @param context the services that all of the shard's components share
+     * @param partitions the partitions assigned to the shard
+     * @param shardCount the node's number of shards
      */
     Shard(
             ShardDependencies dependencies,
@@ -96,7 +96,7 @@ public final class Shard {
         this.indexer = new FeedIndexer(context);
     }
 
-    /** Begins what it does of its own accord. */
+    /** Starts the shard's background tasks. */
     void start() {
         strongShard.start();
         hintDelivery.start();
@@ -109,15 +109,17 @@ public final class Shard {
     }
 
     /**
-     * From now on this shard goes by this: its roles, and the requests that are in progress, too.
+     * Makes the shard's components and in-flight requests use this metadata from now on.
      *
-     * @param metadata no older than what it went by
+     * @param metadata must not be older than the current metadata
      */
     public void adopt(ClusterMetadata metadata) {
         if (!context.rings().adopt(metadata)) {
             strongShard.onMetadataChanged();
         } else {
-            strongShard.onRingChanged(); // before others may say that all is fetched
+            strongShard
+                    .onRingChanged(); // must run before anything can report that fetching is
+                                      // complete
             antiEntropy.onRingChanged();
             tombstoneCollector.onRingChanged();
             transfers.onRingChanged();
@@ -129,12 +131,12 @@ public final class Shard {
         indexer.reconcile();
     }
 
-    /** Takes another node's request: serves it, now or later, or rejects it. */
+    /** Serves, delays or rejects another node's request, depending on its epoch. */
     public void receive(NodeId from, PeerRequest<?> request) {
         epochFilter.admit(from, request);
     }
 
-    /** Serves another node's request, by whatever ring it comes. */
+    /** Serves another node's request without checking its epoch. */
     public void serve(NodeId from, PeerRequest<?> request) {
         switch (request) {
             case PeerRequest.Read read -> replica.read(from, read);
@@ -155,7 +157,7 @@ public final class Shard {
         }
     }
 
-    /** Takes the reply to a request of this shard. */
+    /** Handles the reply to a request that this shard sent. */
     public void receive(NodeId from, PeerReply reply) {
         if (!context.pendingCalls().onReply(from, reply)) {
             context.recordEvent(Event.LATE_REPLY_IGNORED);
@@ -167,14 +169,12 @@ public final class Shard {
         onMemberReachable(peer);
     }
 
-    /** The node can reach the member again. */
     void onMemberReachable(NodeId member) {
         hintDelivery.onPeerReachable(member);
         antiEntropy.onPeerReachable();
         strongShard.onMemberReachable();
     }
 
-    /** A round of anti-entropy begins. */
     void startRepairRound(int round) {
         antiEntropy.startRound(round);
         strongShard.startRepairRound();
@@ -184,7 +184,7 @@ public final class Shard {
         context.onDisconnected(peer);
     }
 
-    /** Runs the task in this shard. */
+    /** Runs the task on this shard's mailbox. */
     void post(Runnable task) {
         dependencies.mailbox().post(task);
     }
@@ -221,13 +221,17 @@ public final class Shard {
         return scrub;
     }
 
-    /** How far it is with all that it has to fetch and to hand over; from any thread. */
+    /**
+     * The progress in fetching and handing over partitions, including strong keys. Callable from
+     * any thread.
+     */
     TransferStatus transferStatus() {
         TransferStatus status = transfers.status();
-        return status.plusFetches(strongShard.status().learningPartitions());
+        /* Adds the partitions whose strong keys are not fetched yet. */ return status.plusFetches(
+                strongShard.status().learningPartitions());
     }
 
-    /** What this shard has to fetch and to hand over while the ring changes. */
+    /** The component that fetches and hands over partitions during a ring change. */
     Transfers transfers() {
         return transfers;
     }

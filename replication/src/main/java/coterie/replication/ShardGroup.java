@@ -15,7 +15,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Presents a node's shards as one unit to the node-wide roles. Runs on the first shard's mailbox.
+ * Presents a node's shards as one unit to the ring controller and the rollback guard. Runs on the
+ * first shard's mailbox.
  */
 final class ShardGroup implements RingPort, RollbackPort {
 
@@ -98,8 +99,9 @@ final class ShardGroup implements RingPort, RollbackPort {
     }
 
     /**
-     * Shards whose disk was lost are known to be empty, which says as much; but the acceptor may be
-     * from a copy even then.
+     * The shards are not marked again if they all started with possible data loss. The metadata log
+     * is always notified, because its Paxos state may have been restored from an outdated copy of
+     * the data directory.
      */
     @Override
     public void onDataLossDetected(Runnable onDurable) {

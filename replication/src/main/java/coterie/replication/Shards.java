@@ -26,7 +26,7 @@ final class Shards {
         this.shardMap = new ShardMap(shards.size());
     }
 
-    /** The shard on whose mailbox the node-wide roles run. */
+    /** The shard on whose mailbox the node-wide components run. */
     Shard first() {
         return shards.getFirst();
     }
@@ -73,7 +73,10 @@ final class Shards {
         shards.forEach(shard -> shard.post(() -> task.accept(shard)));
     }
 
-    /** Runs a task of a node-wide role on the first shard's mailbox, if the node has that role. */
+    /**
+     * Runs a task of a node-wide component on the first shard's mailbox. Does nothing if the
+     * component is null.
+     */
     <R> void postToComponent(@Nullable R component, Consumer<R> task) {
         if (component != null) {
             first().post(() -> task.accept(component));

@@ -84,7 +84,10 @@ record StrongKeyRouter(
                 .reduce(StrongStatus.NONE, StrongStatus::plus);
     }
 
-    /** A cluster's first request has the disks registered, and tries again meanwhile. */
+    /**
+     * The cluster's first strong request triggers the registration of the members' disk ids, and is
+     * retried until they are registered.
+     */
     void post(Shard shard, Consumer<StrongShard> request, Consumer<? super Failure> onRejected) {
         Runnable task = () -> request.accept(shard.strongShard());
         if (cluster.metadata().strong().isInUse()) {

@@ -22,7 +22,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A node's directory is put back from a copy, and the others know that it is old. */
+/**
+ * Restores a node's data directory from an old copy, and checks that its peers reveal the rollback.
+ */
 class DirectoryRollbackTest {
 
     private static final Key KEY = ShardFixture.key(0);
@@ -48,7 +50,7 @@ class DirectoryRollbackTest {
         if (current instanceof RecordLookup.Found(StoredRecord record)) {
             return record.siblings().values().getFirst().dot();
         }
-        throw new AssertionError("nothing is held");
+        throw new AssertionError("no record is stored");
     }
 
     private void restart(String node) {
@@ -81,9 +83,9 @@ class DirectoryRollbackTest {
         cluster.restoreDirectory("n1", copy);
 
         cluster.start("n1");
-        Dot dotBeforeCheck = write("n1", "in haste");
+        Dot dotBeforeCheck = write("n1", "before the check");
         cluster.advanceMillis(2_000);
-        Dot dotAfterCheck = write("n1", "at leisure");
+        Dot dotAfterCheck = write("n1", "after the check");
 
         assertThat(dotBeforeCheck.actor().incarnation())
                 .isNotEqualTo(lostDot.actor().incarnation());
@@ -103,9 +105,7 @@ class DirectoryRollbackTest {
         assertThat(cluster.count(Event.DATA_DIRECTORY_ROLLED_BACK)).isZero();
     }
 
-    /**
-     * As a snapshot of a virtual machine: it was made while the node ran, and is from that life.
-     */
+    /** Like a virtual machine snapshot, the copy is taken while the node is running. */
     @Test
     void restoredSnapshotOfRunningNodeIsUnverifiedUntilRepaired() {
         cluster.store("n1", KEY, ShardFixture.siblingsWithCounter(1), 3);
@@ -128,7 +128,7 @@ class DirectoryRollbackTest {
                 .isEqualTo(ShardFixture.siblingsWithCounter(4));
     }
 
-    /** Only one of them remembers, and that one is away when the copy is first started. */
+    /** Only n3 remembers the newer run of n1, and n3 is down when n1 starts from the copy. */
     @Test
     void rollbackIsDetectedOncePeerThatKnowsNewerRunRestarts() {
         cluster.stop("n1");
@@ -152,7 +152,10 @@ class DirectoryRollbackTest {
         assertThat(cluster.count(Event.DATA_DIRECTORY_ROLLED_BACK)).isEqualTo(1);
     }
 
-    /** It writes a lot more in its next life, before it meets those who know of the lost marks. */
+    /**
+     * The restored node commits more writes than it lost, before it reaches the peers that know its
+     * earlier commit count.
+     */
     @Test
     void writesAfterRestoreDoNotHideRollback() {
         ScriptedCluster.DirectoryCopy snapshot = cluster.copyDirectory("n1");
@@ -177,7 +180,9 @@ class DirectoryRollbackTest {
         assertThat(cluster.count(Event.DATA_DIRECTORY_ROLLED_BACK)).isEqualTo(1);
     }
 
-    /** They remember nothing from before, and nothing is written that would have them told. */
+    /**
+     * The peers lose their record of n1's runs, and no later write makes n1 report to them again.
+     */
     @Test
     void rollbackIsDetectedAfterPeersLostTheirDisksOneByOne() {
         cluster.stop("n1");
@@ -201,7 +206,7 @@ class DirectoryRollbackTest {
         assertThat(cluster.count(Event.DATA_DIRECTORY_ROLLED_BACK)).isEqualTo(1);
     }
 
-    /** Those of an older version never answer. */
+    /** Peers that run an older version never reply. */
     @Test
     void nodeBecomesVerifiedAfterTimeoutWhenPeersDoNotReply() {
         cluster.setMessageFilter((_, message) -> !(message instanceof WitnessReply));
@@ -215,7 +220,10 @@ class DirectoryRollbackTest {
         assertThat(cluster.node("n1").isVerified()).isTrue();
     }
 
-    /** It has to learn again what was chosen, and with another disk: a change of the ring waits. */
+    /**
+     * The node must fetch the chosen values again under a new disk id, and a ring change waits for
+     * that.
+     */
     @Test
     void rolledBackNodeDoesNotReportStrongKeysAsFetched() {
         for (String node : List.of("n1", "n2", "n3")) {

@@ -96,7 +96,10 @@ class EpochFilterTest {
         assertStored(1, LOCAL_EPOCH + 2);
     }
 
-    /** The sender goes elsewhere with what was rejected; with what was done it must not. */
+    /**
+     * The sender retries a rejected write on another node, so an applied write must never be
+     * rejected.
+     */
     @Test
     void duplicateForwardedWriteGetsOriginalReplyAfterRingChange() {
         shard.receive(ShardFixture.N2, write(1, LOCAL_EPOCH));

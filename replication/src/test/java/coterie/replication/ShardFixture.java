@@ -52,11 +52,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one shard of each of the nodes n1 and n2 of a cluster, in virtual time, with its roles laid
- * open: so that a test begins what it is about, and n2 says what the test wants. All other members
- * are silent.
+ * Simulates one shard on each of the nodes n1 and n2, in virtual time. A test calls the shards'
+ * components directly, and can rewrite the messages that n2 sends. All other members never respond.
  *
- * <p>A message takes 1 ms and a sync 5 ms. Nothing runs of its own accord.
+ * <p>A message takes 1 ms and a sync 5 ms. No background task is started.
  */
 public final class ShardFixture {
 
@@ -84,22 +83,20 @@ public final class ShardFixture {
     private FixtureNode n1;
     private FixtureNode n2;
 
-    /** What a node says in place of a message: null for nothing. */
+    /** Replaces an outgoing message, or returns null to drop it. */
     @FunctionalInterface
     public interface MessageRewriter {
         @Nullable Message rewrite(Message message);
     }
 
-    /**
-     * A node and the shard that a test plays with; the node has another one, which does nothing.
-     */
+    /** A node and the shard under test. The shard that the node creates internally stays idle. */
     public record FixtureNode(Node node, Shard shard, StorageEngine engine) {
 
         public ShardContext context() {
             return shard.context();
         }
 
-        /** That of comparisons which a test begins itself. */
+        /** A context for repair sessions that the test starts itself. */
         public RepairContext newRepairContext() {
             return new RepairContext(context(), dataLossTracker(), new TreeRebuilder(context()));
         }
@@ -109,12 +106,12 @@ public final class ShardFixture {
         }
     }
 
-    /** A cluster of so many nodes, n1 and n2 among them. */
+    /** Creates a cluster that includes n1 and n2, with no effective limit on background work. */
     public ShardFixture(int nodeCount, int partitions) {
         this(nodeCount, partitions, UNLIMITED_BUDGET);
     }
 
-    /** The same, where a shard may spend so many bytes a second in the background. */
+    /** Creates a cluster with a rate limit on each shard's background work. */
     public ShardFixture(int nodeCount, int partitions, long budgetBytesPerSecond) {
         ring =
                 Ring.initial(
@@ -172,7 +169,10 @@ public final class ShardFixture {
                 node, new Shard(dependencies, context, ring.partitioner().all(), 1), engine);
     }
 
-    /** Passes on only those calls that are heard; to others the engine has too much to do. */
+    /**
+     * Wraps the engine so that calls that the filter rejects get null, as from an overloaded
+     * engine.
+     */
     private StorageEngine withCallFilter(StorageEngine engine) {
         return (StorageEngine)
                 Proxy.newProxyInstance(
@@ -204,13 +204,16 @@ public final class ShardFixture {
         return n2;
     }
 
-    /** What n1 compares with n2, of a partition of both. */
+    /**
+     * The records of a partition that both n1 and n2 replicate, which their repair sessions
+     * compare.
+     */
     public CommonRecords commonRecords(PartitionId partition) {
         List<NodeId> replicas = n1.context().placement().readReplicas(partition);
         return Objects.requireNonNull(CommonRecords.of(partition, replicas, N1, N2));
     }
 
-    /** Starts n1 again, on the disk that it has, as if its process had been killed. */
+    /** Crashes n1, and restarts it on the same disk. */
     public void restartN1() {
         Objects.requireNonNull(shards[0]).crash();
         n1 = createNode(N1, 0);
@@ -220,25 +223,22 @@ public final class ShardFixture {
         return disks[0];
     }
 
-    /** From now on n2 says this in place of what it would say, or nothing where that is null. */
     public void rewriteMessagesFromN2(MessageRewriter rewriter) {
         n2Rewriter = rewriter;
     }
 
-    /** From now on what n2 says takes so much longer. */
     public void delayMessagesFromN2(long millis) {
         n2DelayNanos = millis * VirtualTime.MILLI;
     }
 
     /**
-     * From now on the engine of n1 has too much to do for the methods and kinds of scan for which
-     * this is false.
+     * Makes n1's engine act overloaded for the method names and scan class names that the filter
+     * rejects.
      */
     public void setEngineCallFilter(Predicate<String> filter) {
         isEngineCallAccepted = filter;
     }
 
-    /** Lets time pass. */
     public void advanceMillis(long millis) {
         time.advanceMillis(millis);
     }
@@ -251,27 +251,26 @@ public final class ShardFixture {
         return time.wallMillis();
     }
 
-    /** What was said of a kind, in its order. */
+    /** The messages of a type that a node sent, in order. */
     public <M extends Message> List<M> sentBy(NodeId from, Class<M> kind) {
         return sentMessages.sentBy(from, kind);
     }
 
-    /** What a node was told of a kind, in its order. */
+    /** The messages of a type that were sent to a node, in order. */
     public <M extends Message> List<M> sentTo(NodeId to, Class<M> kind) {
         return sentMessages.sentTo(to, kind);
     }
 
-    /** How often something happened. */
     public long count(Event event) {
         return events.stream().filter(event::equals).count();
     }
 
-    /** Keys of a bucket, without end, in the order of their names. */
+    /** The key {@code k<number>} in bucket {@code b}. */
     public static Key key(int number) {
         return Key.of("b", ("k" + number).getBytes(StandardCharsets.UTF_8));
     }
 
-    /** So many keys of a partition, in the order of records. */
+    /** Generates keys of a partition, in storage order. */
     public List<Key> keysOf(PartitionId partition, int count) {
         return IntStream.iterate(0, number -> number + 1)
                 .mapToObj(ShardFixture::key)
@@ -281,7 +280,7 @@ public final class ShardFixture {
                 .toList();
     }
 
-    /** A version that some third node wrote. */
+    /** A single sibling that a third node wrote with the given dot counter. */
     public static Siblings siblingsWithCounter(long counter, Value value) {
         Dot dot = new Dot(new Actor(3, 1), counter);
         return Siblings.NONE.write(
@@ -293,13 +292,13 @@ public final class ShardFixture {
         return siblingsWithCounter(counter, new Content("text/plain", new byte[8]));
     }
 
-    /** Stores a record of three copies. */
+    /** Stores a record with a replica count of 3. */
     public void store(FixtureNode node, Key key, Siblings siblings) {
         node.engine().update(key, new Merge(new ReplicatedRecord(siblings, 3), false), _ -> {});
         advanceMillis(20);
     }
 
-    /** Stores a lot of them, each with a version of its own. */
+    /** Stores a record with a distinct version for each key. */
     public void storeAll(FixtureNode node, List<Key> keys) {
         for (int i = 0; i < keys.size(); i++) {
             node.engine()

@@ -31,7 +31,8 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * A voter that hears that its directory was put back, and whose disk is slow to take what follows.
+ * Tests a voter that learns that its data directory was rolled back, while its disk is slow to save
+ * the new Paxos acceptor state.
  */
 class VoterRollbackTest {
 

@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * The members that claim partitions, indexed from 0 in id order so that the claim algorithm can
- * work with integers. Zones are indexed likewise, in name order.
+ * The members that can own partitions (those with a weight above 0). They are indexed from 0 in id
+ * order, so that the partition assignment algorithm ({@link Claim}) can work with integers. Zones
+ * are indexed likewise, in name order.
  */
 final class Claimants {
 
@@ -32,8 +33,8 @@ final class Claimants {
     }
 
     /**
-     * @throws IllegalArgumentException where no member has a weight above 0, or two have the same
-     *     id
+     * @throws IllegalArgumentException if no member has a weight above 0, or two members have the
+     *     same id
      */
     static Claimants from(Collection<Member> members) {
         List<Member> claimingMembers = new ArrayList<>();
@@ -72,8 +73,8 @@ final class Claimants {
     }
 
     /**
-     * The numbers of these ids, in the same order; {@link Placement#NO_OWNER} for one that is no
-     * claimant's.
+     * Returns the claimant index of each node, or {@link Placement#NO_OWNER} for a node that is not
+     * a claimant.
      */
     int[] indexesOf(List<NodeId> nodes) {
         return nodes.stream()
@@ -81,12 +82,12 @@ final class Claimants {
                 .toArray();
     }
 
-    /** The ids of these numbers, in the same order. */
+    /** Returns the node id for each claimant index. */
     List<NodeId> ids(int[] indexes) {
         return Arrays.stream(indexes).mapToObj(ids::get).toList();
     }
 
-    /** The sum over the claimants of each zone, by zone. */
+    /** Sums per-claimant values into an array indexed by zone. */
     int[] zoneTotals(int[] valuesByClaimant) {
         int[] totals = new int[zoneCount];
         for (int i = 0; i < valuesByClaimant.length; i++) {

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 public record ClusterId(String value) {
 
     /**
-     * @throws IllegalArgumentException where the value is not 16 hexadecimal digits in lower case
+     * @throws IllegalArgumentException if the value is not 16 lower-case hexadecimal digits
      */
     public ClusterId {
         if (!value.matches("[0-9a-f]{16}")) {
@@ -24,9 +24,9 @@ public record ClusterId(String value) {
     }
 
     /**
-     * The identity of the cluster with these founders: XXH64, seed 0, of the partition count in
-     * decimal and the ids in their order, each of these preceded by a comma, as in {@code
-     * 64,n1,n2,n3}. It never changes, whoever joins later.
+     * Derives the id from the bootstrap configuration. It is the XXH64 hash (seed 0) of the
+     * partition count and the sorted node ids, separated by commas, as in {@code 64,n1,n2,n3}.
+     * Later membership changes do not affect it.
      */
     public static ClusterId of(Collection<NodeId> initialMembers, int partitions) {
         String text =
@@ -39,7 +39,6 @@ public record ClusterId(String value) {
         return new ClusterId(String.format(Locale.ROOT, "%016x", hash));
     }
 
-    /** The digits. */
     @Override
     public String toString() {
         return value;

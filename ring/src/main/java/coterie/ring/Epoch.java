@@ -7,11 +7,11 @@ package coterie.ring;
  */
 public record Epoch(long value) implements Comparable<Epoch> {
 
-    /** The epoch of a founding ring. */
+    /** The epoch at bootstrap. */
     public static final Epoch FIRST = new Epoch(1);
 
     /**
-     * @throws IllegalArgumentException where the number is below 1
+     * @throws IllegalArgumentException if the value is below 1
      */
     public Epoch {
         if (value < 1) {
@@ -19,18 +19,15 @@ public record Epoch(long value) implements Comparable<Epoch> {
         }
     }
 
-    /** The epoch after this one. */
     public Epoch next() {
         return new Epoch(value + 1);
     }
 
-    /** Orders the older first. */
     @Override
     public int compareTo(Epoch other) {
         return Long.compare(value, other.value);
     }
 
-    /** The number itself. */
     @Override
     public String toString() {
         return Long.toString(value);

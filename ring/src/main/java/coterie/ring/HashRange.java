@@ -11,7 +11,7 @@ import java.util.Locale;
 public record HashRange(long first, long last) {
 
     /**
-     * @throws IllegalArgumentException where the last hash is below the first
+     * @throws IllegalArgumentException if the last hash is below the first
      */
     public HashRange {
         if (Long.compareUnsigned(first, last) > 0) {
@@ -20,12 +20,10 @@ public record HashRange(long first, long last) {
         }
     }
 
-    /** Whether the hash lies in this range. */
     public boolean contains(long hash) {
         return Long.compareUnsigned(first, hash) <= 0 && Long.compareUnsigned(hash, last) <= 0;
     }
 
-    /** Both ends in hexadecimal. */
     @Override
     public String toString() {
         return String.format(Locale.ROOT, "%016x..%016x", first, last);

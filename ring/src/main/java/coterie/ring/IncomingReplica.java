@@ -7,33 +7,41 @@ import java.util.List;
  * A replica that a node must acquire in a ring change, because the node moves up in a partition's
  * preference list.
  *
- * <p>A record with N copies is stored on the first N nodes of the list. A node that moves from
- * position 5 to position 1, counted from 0, therefore lacks the records with 2 to 5 copies, and
- * already has those with more.
+ * <p>A record with N replicas is stored on the first N nodes of the list. A node that moves from
+ * position 5 to position 1, counted from 0, therefore lacks the records with N from 2 to 5, and
+ * already has those with a larger N.
  *
  * @param partition the replica's partition
  * @param node the node that acquires the replica
  * @param position the node's position in the new list, from 0
  * @param previousPosition its position in the old list, or {@link #MAX_REPLICAS} if it was not
- *     among that many
+ *     among the first {@code MAX_REPLICAS} nodes
  */
 public record IncomingReplica(
         PartitionId partition, NodeId node, int position, int previousPosition) {
 
-    /** How many places of a preference list may hold records: the greatest N. */
+    /**
+     * The maximum N, and therefore the number of positions in a preference list that can store
+     * records.
+     */
     public static final int MAX_REPLICAS = PreferenceLists.MAX_CACHED_N;
 
     /**
-     * @throws IllegalArgumentException where the node does not come to the front
+     * @throws IllegalArgumentException if a position is out of range, or the node does not move up
+     *     in the list
      */
     public IncomingReplica {
         if (position < 0 || position >= previousPosition || previousPosition > MAX_REPLICAS) {
             throw new IllegalArgumentException(
-                    node + " does not arrive from place " + previousPosition + " at " + position);
+                    node
+                            + " cannot move up in the preference list from position "
+                            + previousPosition
+                            + " to "
+                            + position);
         }
     }
 
-    /** The replicas to be made, by partition and place. */
+    /** Returns the replicas to create, ordered by partition and position. */
     public static List<IncomingReplica> between(Ring before, Ring after) {
         List<IncomingReplica> incoming = new ArrayList<>();
         for (PartitionId partition : before.partitioner().all()) {
@@ -53,9 +61,9 @@ public record IncomingReplica(
     }
 
     /**
-     * Those who have, until now, what the node lacks.
+     * Returns the nodes that currently store the records that this node lacks.
      *
-     * @param before the ring of then
+     * @param before the ring before the change
      */
     public List<NodeId> sources(Ring before) {
         List<NodeId> oldNodes = replicaNodes(before, partition);
@@ -63,8 +71,10 @@ public record IncomingReplica(
     }
 
     /**
-     * How many copies a record must have at least, for this node to be one of its replicas to be,
-     * and the one at that place of the list before to be one of its replicas until now.
+     * Returns the smallest N for which this node is a replica in the new ring and the source node
+     * is a replica in the old ring.
+     *
+     * @param sourcePosition the source node's position in the old preference list
      */
     public int minSharedReplicaCount(int sourcePosition) {
         return Math.max(position, sourcePosition) + 1;

@@ -11,16 +11,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Key implements Comparable<Key> {
 
-    /** The most bytes that a key may have; the least is 1. */
+    /** The maximum length of a key. The minimum is 1. */
     public static final int MAX_KEY_BYTES = 400;
 
-    /** The most characters that a bucket may have; the least is 1. */
+    /** The maximum length of a bucket name. The minimum is 1. */
     public static final int MAX_BUCKET_LENGTH = 64;
 
-    /** Begins the names of the store's own buckets, which no client can name. */
+    /** The first character of internal buckets' names, which clients cannot use. */
     public static final char INTERNAL_BUCKET_PREFIX = '~';
 
-    /** Ends the name of a bucket whose keys are placed by collection. */
+    /**
+     * Marks a bucket with collections: keys that share the part before their first {@code /} are
+     * stored together.
+     */
     public static final String COLLECTIONS_SUFFIX = "@";
 
     /** The rule for bucket names, for error messages. */
@@ -44,14 +47,13 @@ public final class Key implements Comparable<Key> {
     }
 
     /**
-     * A key of a bucket.
+     * Validates and creates a key.
      *
-     * @param bucket a {@linkplain #isClientBucket client's bucket} or {@linkplain #isInternalBucket
-     *     one of the store's own}
-     * @param key 1 to {@value #MAX_KEY_BYTES} bytes of any value; handed over, not copied: the
-     *     caller must not write to the array afterwards
-     * @throws IllegalArgumentException naming the offender and the rule, where one of them breaks
-     *     it
+     * @param bucket a {@linkplain #isClientBucket client bucket} or an {@linkplain
+     *     #isInternalBucket internal bucket}
+     * @param key 1 to {@value #MAX_KEY_BYTES} arbitrary bytes; the array is not copied, so the
+     *     caller must not modify it afterwards
+     * @throws IllegalArgumentException if the bucket name or the key's length is invalid
      */
     public static Key of(String bucket, byte[] key) {
         if (!isClientBucket(bucket) && !isInternalBucket(bucket)) {
@@ -70,7 +72,10 @@ public final class Key implements Comparable<Key> {
                 && isValidName(hasCollections(text) ? text.substring(0, text.length() - 1) : text);
     }
 
-    /** Whether only the part of a key before its first {@code /} places it in this bucket. */
+    /**
+     * Whether the bucket's keys are placed on the ring by hashing only the part before their first
+     * {@code /}.
+     */
     public static boolean hasCollections(String bucket) {
         return bucket.endsWith(COLLECTIONS_SUFFIX);
     }
@@ -91,7 +96,10 @@ public final class Key implements Comparable<Key> {
         return -1;
     }
 
-    /** Whether the text is 1 to {@value #MAX_BUCKET_LENGTH} of {@code A-Za-z0-9._-}. */
+    /**
+     * Whether the text consists of 1 to {@value #MAX_BUCKET_LENGTH} characters from {@code
+     * A-Za-z0-9._-}.
+     */
     public static boolean isValidName(String text) {
         if (text.isEmpty() || text.length() > MAX_BUCKET_LENGTH) {
             return false;
@@ -104,7 +112,6 @@ public final class Key implements Comparable<Key> {
         return true;
     }
 
-    /** Whether this names one of the store's own buckets. */
     public static boolean isInternalBucket(String text) {
         return text.length() <= MAX_BUCKET_LENGTH
                 && text.indexOf(INTERNAL_BUCKET_PREFIX) == 0
@@ -120,22 +127,24 @@ public final class Key implements Comparable<Key> {
                 || c == '-';
     }
 
-    /** The bucket. */
     public String bucket() {
         return bucket;
     }
 
-    /** The key's bytes themselves, not a copy: not to be written to. */
+    /** Returns the internal array, which the caller must not modify. */
     public byte[] bytes() {
         return bytes;
     }
 
-    /** The place of the key on the ring, which all keys of a collection share. */
+    /** Returns the key's position on the ring. All keys of a collection have the same position. */
     public long hash() {
         return hash;
     }
 
-    /** The {@link KeyHash} of the whole key, which tells the keys of a collection apart. */
+    /**
+     * Returns the {@link KeyHash} of the entire key, which differs between the keys of a
+     * collection.
+     */
     public long fullKeyHash() {
         return fullKeyHash;
     }
@@ -153,17 +162,14 @@ public final class Key implements Comparable<Key> {
         return Long.hashCode(fullKeyHash);
     }
 
-    /** Orders by bucket, then by the key's bytes, unsigned: the order of listings. */
+    /** Orders by bucket, then by the key's unsigned bytes. Key listings use this order. */
     @Override
     public int compareTo(Key other) {
         int byBucket = bucket.compareTo(other.bucket);
         return byBucket != 0 ? byBucket : Arrays.compareUnsigned(bytes, other.bytes);
     }
 
-    /**
-     * {@code bucket/key}, where every byte of the key but {@code A-Za-z0-9._-} is written as {@code
-     * %XX}.
-     */
+    /** Returns {@code bucket/key}, with key bytes outside {@code A-Za-z0-9._-} percent-encoded. */
     @Override
     public String toString() {
         StringBuilder text =

@@ -32,9 +32,9 @@ public final class KeyHash {
     private KeyHash() {}
 
     /**
-     * The hash of a key.
+     * Hashes a key.
      *
-     * @param bucketAscii the bucket's characters, a byte each
+     * @param bucketAscii the bucket name in ASCII
      * @param key the key's bytes
      */
     public static long of(byte[] bucketAscii, byte[] key) {
@@ -42,8 +42,8 @@ public final class KeyHash {
     }
 
     /**
-     * XXH64 with seed 0 of {@code prefix}, so many zero bytes, and {@code suffix}, read where they
-     * lie: to join them first would allocate on every request.
+     * Computes XXH64 (seed 0) over {@code prefix}, {@code zeroCount} zero bytes and {@code suffix}.
+     * The arrays are read in place, because concatenating them would allocate on every request.
      */
     static long xxh64(byte[] prefix, int zeroCount, byte[] suffix) {
         int length = prefix.length + zeroCount + suffix.length;
@@ -102,7 +102,7 @@ public final class KeyHash {
         return h ^ (h >>> 32);
     }
 
-    /** Eight bytes of the joined input, the first the least significant. */
+    /** Reads a little-endian long from the logically concatenated input. */
     private static long longAt(byte[] prefix, int zeroCount, byte[] suffix, int offset) {
         int suffixOffset = offset - prefix.length - zeroCount;
         return suffixOffset >= 0

@@ -11,18 +11,15 @@ package coterie.ring;
  */
 public record Member(NodeId id, String zone, int weight) implements Comparable<Member> {
 
-    /** The zone of members for which none was given. */
+    /** The zone of members that have no configured zone. */
     public static final String DEFAULT_ZONE = "default";
 
-    /** The greatest weight. */
     public static final int MAX_WEIGHT = 1_000;
 
-    /** The most characters that the name of a zone may have. */
     public static final int MAX_ZONE_LENGTH = 64;
 
     /**
-     * @throws IllegalArgumentException naming the offender and the rule, where the zone or the
-     *     weight breaks it
+     * @throws IllegalArgumentException if the zone or the weight is invalid
      */
     public Member {
         if (zone.isEmpty() || zone.length() > MAX_ZONE_LENGTH) {
@@ -46,7 +43,7 @@ public record Member(NodeId id, String zone, int weight) implements Comparable<M
         return new Member(id, DEFAULT_ZONE, 1);
     }
 
-    /** Whether this member takes part of the partitions, that is, whether it is no standby. */
+    /** Returns false for a standby. */
     public boolean canOwnPartitions() {
         return weight > 0;
     }

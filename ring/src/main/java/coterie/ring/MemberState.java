@@ -2,14 +2,14 @@ package coterie.ring;
 
 /** The lifecycle state of a member in the ring. */
 public enum MemberState {
-    /** It gets its first partitions. */
+    /** The member is receiving its first partitions. */
     JOINING,
-    /** It has no partitions, and is to have none until it is told otherwise. */
+    /** The member has weight 0, and owns no partitions until an operator changes that. */
     STANDBY,
-    /** It holds partitions. */
+    /** The member can own partitions, and is neither joining nor leaving. */
     ACTIVE,
-    /** It lives, and hands its partitions over. */
+    /** The member is running, and is transferring its partitions to other members. */
     LEAVING,
-    /** It was given up, and its partitions are made again elsewhere. */
+    /** The member is considered dead, and its replicas are being rebuilt on other members. */
     REMOVED
 }

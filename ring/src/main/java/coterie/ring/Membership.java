@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A ring change passes through three epochs, so that every read quorum intersects every write
  * quorum of the same and the adjacent epochs. After <i>begin</i>, writes go to both rings and reads
- * to the old ring. After <i>switch</i>, reads go to the new ring. After <i>finish</i>, only the new
+ * to the old ring. After <i>switch</i>, reads go to the new ring. After <i>settle</i>, only the new
  * ring remains. A cancelled change reverses these steps. A change takes a single epoch if it alters
  * no preference list and no live member leaves. This class defines the steps; its callers decide
  * when to take them.
  *
  * @param epoch the version number, which every change increments
- * @param ring the settled ring, which is the old ring during a change
+ * @param ring the current ring, which is the old ring during a change
  * @param pendingChange the change in progress, or null
  * @param formerMembers the ids of all former members, which are never reused
  * @param pendingDrops the members that must drop partitions after a finished or cancelled change,
@@ -42,13 +42,13 @@ public record Membership(
         pendingDrops = Collections.unmodifiableSortedMap(new TreeMap<>(pendingDrops));
     }
 
-    /** Of a cluster that begins with this ring. */
+    /** Returns the membership of a newly bootstrapped cluster. */
     public static Membership initial(Ring ring) {
         return new Membership(
                 ring.epoch(), ring, null, Collections.emptySortedSet(), new TreeMap<>());
     }
 
-    /** What requests go by at this epoch. */
+    /** Returns the rings that route requests in this epoch. */
     public Topology topology() {
         PendingRingChange change = pendingChange;
         if (change == null) {
@@ -62,7 +62,7 @@ public record Membership(
         };
     }
 
-    /** All members, those that come or go among them, and what each is. */
+    /** Returns the state of every member, including joining and leaving members. */
     public SortedMap<NodeId, MemberState> states() {
         SortedMap<NodeId, MemberState> states = new TreeMap<>();
         for (Member member : ring.members()) {
@@ -87,7 +87,10 @@ public record Membership(
         return states;
     }
 
-    /** The member as it is, or as it is to be where it joins. */
+    /**
+     * Looks up a member in the current ring, then in the pending change's target ring. Returns null
+     * if neither has it.
+     */
     public @Nullable Member member(NodeId id) {
         Member currentMember = ring.member(id).orElse(null);
         PendingRingChange change = pendingChange;
@@ -96,17 +99,20 @@ public record Membership(
                 : change.targetRing().member(id).orElse(null);
     }
 
-    /** Who is a member by the change in progress alone, and goes if that is cancelled; or null. */
+    /**
+     * Returns the node that the pending change adds to the cluster, or null. Cancelling the change
+     * removes that node.
+     */
     public @Nullable NodeId joiningNode() {
         NodeId subject = pendingChange == null ? null : pendingChange.change().subject();
         return subject == null || ring.member(subject).isPresent() ? null : subject;
     }
 
     /**
-     * What comes of a wish.
+     * Validates a change, and returns either the resulting membership or a rejection.
      *
-     * @param largestN the largest n of any bucket; a change that leaves fewer members that hold
-     *     partitions must be forced
+     * @param largestN the largest N of any bucket; a change that leaves fewer non-standby members
+     *     than this must be forced
      */
     public RingChangeResult propose(RingChange change, int largestN) {
         Rejected rejected = RingChangeRules.check(this, change, largestN);
@@ -122,15 +128,18 @@ public record Membership(
                         : withPendingChange(startedChange));
     }
 
-    /** Whether a living member goes. It may keep hints though it holds no partition. */
+    /**
+     * A live member needs time to leave even if it owns no partitions, because it may have hints to
+     * deliver.
+     */
     private static boolean hasLiveDepartingMember(RingChange change) {
         return !change.departingMembers().isEmpty() && !change.treatsDepartingAsDead();
     }
 
     /**
-     * The next step of the change in progress.
+     * Returns the membership after the next step of the pending change.
      *
-     * @throws IllegalStateException where none is in progress
+     * @throws IllegalStateException if no change is in progress
      */
     public Membership advance() {
         PendingRingChange change = requirePendingChange();
@@ -143,7 +152,10 @@ public record Membership(
         };
     }
 
-    /** What comes of the wish to undo the change in progress. */
+    /**
+     * Starts rolling back the pending change, and returns either the resulting membership or a
+     * rejection.
+     */
     public RingChangeResult cancel() {
         PendingRingChange change = pendingChange;
         if (change == null) {
@@ -159,7 +171,10 @@ public record Membership(
                 });
     }
 
-    /** The node has dropped what it had to drop since the epoch. */
+    /**
+     * Records that the node has dropped the partitions that it lost at {@code dropEpoch}. Stale
+     * reports are ignored.
+     */
     public Membership withDropCompleted(NodeId node, Epoch dropEpoch) {
         if (!dropEpoch.equals(pendingDrops.get(node))) {
             return this;
@@ -170,9 +185,10 @@ public record Membership(
     }
 
     /**
-     * The same from an epoch on that lies ahead; what is in progress begins its step again there.
+     * Returns a copy at a later epoch, in which any pending change restarts its current step.
      *
-     * @param targetEpoch the present epoch or an earlier one stands for the next
+     * @param targetEpoch the new epoch; if it is not later than the current epoch, the next epoch
+     *     is used
      */
     public Membership skipToEpoch(Epoch targetEpoch) {
         Epoch newEpoch = epoch.compareTo(targetEpoch) < 0 ? targetEpoch : epoch.next();
@@ -191,13 +207,13 @@ public record Membership(
         return new Membership(epoch.next(), ring, change, formerMembers, pendingDrops);
     }
 
-    /** The change is finished: the new ring is settled, and whoever went is gone. */
+    /** Makes the target ring current, and removes the departing members. */
     private Membership completeChange() {
         PendingRingChange change = requirePendingChange();
         return endChange(change.targetRing(), change.change().departingMembers(), ring);
     }
 
-    /** The change is undone: the old ring is settled, and whoever was to join is gone. */
+    /** Keeps the old ring, and removes the node that was joining. */
     private Membership rollBackChange() {
         NodeId joiningNode = joiningNode();
         return endChange(

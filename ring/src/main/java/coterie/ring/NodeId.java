@@ -1,18 +1,17 @@
 package coterie.ring;
 
 /**
- * The name of a node: 1 to 32 of {@code a-z}, {@code 0-9} and {@code -}. Never reused within a
- * cluster, so that a node that was removed cannot be mistaken for a newer one.
+ * The name of a node: 1 to 32 characters from {@code a-z}, {@code 0-9} and {@code -}. It is never
+ * reused within a cluster, so that a removed node cannot be mistaken for a new one.
  *
- * @param value the name as the operator gave it
+ * @param value the name that the operator configured
  */
 public record NodeId(String value) implements Comparable<NodeId> {
 
-    /** The most characters that a node's name may have. */
     public static final int MAX_LENGTH = 32;
 
     /**
-     * @throws IllegalArgumentException naming the offender and the rule, where the name is none
+     * @throws IllegalArgumentException if the name is invalid
      */
     public NodeId {
         if (!isValid(value)) {
@@ -33,19 +32,20 @@ public record NodeId(String value) implements Comparable<NodeId> {
                                 c -> (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-');
     }
 
-    /** Orders by the characters of the name. */
     @Override
     public int compareTo(NodeId other) {
         return value.compareTo(other.value);
     }
 
-    /** The name itself. */
     @Override
     public String toString() {
         return value;
     }
 
-    /** By hand, since the compiler does not inline what a record generates so deep in a request. */
+    /**
+     * Written explicitly, because the JIT compiler does not inline a record's generated method in
+     * the deep call stacks of a request.
+     */
     @Override
     public boolean equals(Object other) {
         return other instanceof NodeId that && value.equals(that.value);

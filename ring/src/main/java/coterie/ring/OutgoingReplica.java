@@ -11,13 +11,13 @@ import java.util.TreeSet;
  * @param partition the replica's partition
  * @param node the node that drops the replica
  * @param position the node's position in the new preference list, or {@link
- *     IncomingReplica#MAX_REPLICAS} if it is not among that many
+ *     IncomingReplica#MAX_REPLICAS} if it is not among the first {@code MAX_REPLICAS} nodes
  * @param previousPosition its position in the old list
  */
 public record OutgoingReplica(
         PartitionId partition, NodeId node, int position, int previousPosition) {
 
-    /** The replicas to be dropped, by partition and former place. */
+    /** Returns the replicas to drop, ordered by partition and previous position. */
     public static List<OutgoingReplica> between(Ring before, Ring after) {
         List<OutgoingReplica> outgoing = new ArrayList<>();
         for (IncomingReplica reversed :
@@ -32,7 +32,7 @@ public record OutgoingReplica(
         return List.copyOf(outgoing);
     }
 
-    /** Who has something to drop. */
+    /** Returns the nodes that must drop at least one replica. */
     static SortedSet<NodeId> nodes(Ring before, Ring after) {
         SortedSet<NodeId> nodes = new TreeSet<>();
         for (OutgoingReplica replica : between(before, after)) {
@@ -42,8 +42,8 @@ public record OutgoingReplica(
     }
 
     /**
-     * How many copies the records have at most that the node no longer holds: those of more are its
-     * own as before.
+     * Returns the largest replica count (N) of the records that the node must drop. A record is
+     * stored on the first N nodes of the list, so the node keeps records with a larger N.
      */
     public int maxDroppedReplicaCount() {
         return position;

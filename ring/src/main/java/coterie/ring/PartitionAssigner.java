@@ -4,34 +4,34 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The claim algorithm, which assigns partitions to members. It is a pure function of the members,
- * their weights and zones, and the previous assignment.
+ * Assigns partitions to members. The result is a pure function of the members, their weights and
+ * zones, and the previous assignment. A <em>claimant</em> is a member that can own partitions.
  *
  * <ul>
- *   <li><b>Balance.</b> Every member owns its proportional share of the partitions, rounded down or
- *       up.
+ *   <li><b>Balance.</b> Every member owns its quota: its proportional share of the partitions,
+ *       rounded down or up.
  *   <li><b>Spacing.</b> Any {@value #SPACING} consecutive partitions, including across the
  *       wrap-around, have owners in distinct zones if any balanced ring allows that. Otherwise they
  *       have distinct owners, if any balanced ring allows that. A preference list then consists of
  *       the owners of adjacent partitions, so nodes hold replicas in proportion to the partitions
  *       that they own.
- *   <li><b>Movement.</b> Balance alone requires a minimum number of moves. If no ring can be
- *       spaced, a change exceeds that minimum by at most {@link #extraMovesToReduceCrowding}. If
- *       the spacing leaves room, it exceeds it by at most {@link #extraMovesForSpacing}. If it
- *       leaves little room (a zone must own nearly every third partition), the change moves as many
- *       partitions as necessary.
+ *   <li><b>Movement.</b> Balance alone requires a minimum number of moves. If the spacing rule
+ *       cannot be met, a change exceeds that minimum by at most {@link
+ *       #extraMovesToReduceCrowding}. If the rule is easy to meet, a change exceeds the minimum by
+ *       at most {@link #extraMovesForSpacing}. If the rule can barely be met (a zone must own
+ *       nearly every third partition), the change moves as many partitions as necessary.
  * </ul>
  *
  * <p>A change first meets the quotas with the fewest moves. It then fixes spacing violations
  * ("crowding") one partition at a time ({@link Respacing}). If avoidable violations remain, it
- * reassigns all partitions ({@link RoundRobinAssignment}), which guarantees the spacing, in the way
- * that keeps the most owners. {@code docs/decisions.md} has the reasons and measurements.
+ * reassigns all partitions ({@link RoundRobinAssignment}), which guarantees the spacing, and
+ * rotates the result to keep the most owners. {@code docs/decisions.md} has the reasons and
+ * measurements.
  */
 final class PartitionAssigner {
 
     /**
-     * How many consecutive partitions are to have distinct owners, and zones, where that can be
-     * had.
+     * The number of consecutive partitions that should have distinct owners and zones, if possible.
      */
     static final int SPACING = 3;
 
@@ -45,7 +45,7 @@ final class PartitionAssigner {
         this.quotas = new Quotas(claimants, previousOwners.length, placement.counts(), SPACING);
     }
 
-    /** The owners of a ring that begins, by partition. */
+    /** Returns the owner of each partition in a new cluster. */
     static List<NodeId> initial(Claimants claimants, Partitioner partitioner) {
         int[] previousOwners = new int[partitioner.partitions()];
         Arrays.fill(previousOwners, Placement.NO_OWNER);
@@ -56,9 +56,10 @@ final class PartitionAssigner {
     }
 
     /**
-     * The owners that follow when the claimants have changed, by partition.
+     * Returns the owner of each partition after a membership change.
      *
-     * @param previousOwners the owners until now, by partition; some may claim no longer
+     * @param previousOwners the owners before the change, indexed by partition; some may no longer
+     *     be claimants
      */
     static List<NodeId> rebalance(Claimants claimants, List<NodeId> previousOwners) {
         PartitionAssigner assigner =
@@ -75,22 +76,22 @@ final class PartitionAssigner {
     }
 
     /**
-     * How many moves beyond the minimum a change spends, at most, to lessen crowding that cannot be
-     * wholly removed.
+     * Returns the maximum number of extra moves that a change makes to reduce crowding that it
+     * cannot eliminate.
      */
     static int extraMovesToReduceCrowding(int minMoves) {
         return 2 + minMoves / 8;
     }
 
     /**
-     * How many moves beyond the minimum a change spends, at most, to space a ring that leaves room:
-     * one that has twice {@link #SPACING} zones or more (or owners, where zones cannot be spaced),
-     * none of them with more than three fifths of the partitions that a zone may own in a spaced
-     * ring.
+     * Returns the maximum number of extra moves that a change makes to meet the spacing rule. The
+     * bound applies if there are at least 2 × {@link #SPACING} zones, and none owns more than 60%
+     * of the partitions that the rule allows a zone. If zones cannot be spaced, the same condition
+     * applies to owners.
      *
-     * @param minMoves what balance asks for
-     * @param crowdedWindows how many stretches of {@link #SPACING} partitions were not spaced
-     *     before, in the zones of now
+     * @param minMoves the number of moves that balance requires
+     * @param crowdedWindows the number of windows of {@link #SPACING} consecutive partitions that
+     *     violate the rule under the previous owners and the current zones
      */
     static int extraMovesForSpacing(int minMoves, int crowdedWindows) {
         return 24 + minMoves / 8 + 2 * crowdedWindows;
@@ -111,7 +112,8 @@ final class PartitionAssigner {
     }
 
     /**
-     * Gives what nobody owns, or whose owner has too much, to those who have too little, in turn.
+     * Assigns unowned and surplus partitions, round-robin, to the claimants that are below their
+     * quota.
      */
     private void meetQuotas() {
         boolean allQuotasMet = false;
@@ -127,9 +129,9 @@ final class PartitionAssigner {
     }
 
     /**
-     * The partition that can be taken with the best effect on crowding; of equal ones, the first.
-     * To take the first packs those of one owner as tightly as spacing allows, which leaves the
-     * most places for the rest.
+     * Returns the unowned or surplus partition whose reassignment adds the least crowding. Ties go
+     * to the lowest index, which packs an owner's partitions as tightly as the spacing allows and
+     * leaves the most choices for other owners.
      */
     private int bestPartitionFor(int recipient) {
         int best = 0;
@@ -148,8 +150,8 @@ final class PartitionAssigner {
     }
 
     /**
-     * Hands moved partitions back to their former owners, or swaps them back, where that crowds
-     * nothing.
+     * Returns moved partitions to their previous owners, directly or by a swap, if that does not
+     * increase crowding.
      */
     private void revertUnnecessaryMoves() {
         for (int partition = 0; partition < placement.partitions(); partition++) {

@@ -10,14 +10,12 @@ import java.util.stream.IntStream;
  */
 public record PartitionId(int value) implements Comparable<PartitionId> {
 
-    /**
-     * Every id that there can be, made once, so that finding a key's partition allocates nothing.
-     */
+    /** All possible ids, preallocated so that finding a key's partition does not allocate. */
     private static final List<PartitionId> ALL =
             IntStream.range(0, Partitioner.MAX_PARTITIONS).mapToObj(PartitionId::new).toList();
 
     /**
-     * @throws IllegalArgumentException where the number is out of range
+     * @throws IllegalArgumentException if the value is out of range
      */
     public PartitionId {
         if (value < 0 || value >= Partitioner.MAX_PARTITIONS) {
@@ -27,26 +25,24 @@ public record PartitionId(int value) implements Comparable<PartitionId> {
     }
 
     /**
-     * The shared instance of this number, without allocation.
+     * Returns the cached instance for this index.
      *
-     * @throws IndexOutOfBoundsException where the number is out of range
+     * @throws IndexOutOfBoundsException if the value is out of range
      */
     public static PartitionId of(int value) {
         return ALL.get(value);
     }
 
-    /** The ids from 0 up to {@code count} less 1, in order. */
+    /** Returns the ids from 0 to {@code count - 1}, in order. */
     static List<PartitionId> first(int count) {
         return ALL.subList(0, count);
     }
 
-    /** Orders clockwise from 0. */
     @Override
     public int compareTo(PartitionId other) {
         return Integer.compare(value, other.value);
     }
 
-    /** The number itself. */
     @Override
     public String toString() {
         return Integer.toString(value);

@@ -10,11 +10,10 @@ import java.util.List;
  */
 public record Partitioner(int partitions) {
 
-    /** The most partitions that a ring may have. */
     public static final int MAX_PARTITIONS = 4_096;
 
     /**
-     * @throws IllegalArgumentException where the number is no power of two or out of range
+     * @throws IllegalArgumentException if the count is out of range or not a power of two
      */
     public Partitioner {
         if (partitions < 1 || partitions > MAX_PARTITIONS || Integer.bitCount(partitions) != 1) {
@@ -26,7 +25,6 @@ public record Partitioner(int partitions) {
         }
     }
 
-    /** The partition of a key. */
     public PartitionId of(Key key) {
         return of(key.hash());
     }
@@ -41,7 +39,7 @@ public record Partitioner(int partitions) {
         return PartitionId.first(partitions);
     }
 
-    /** The hashes that belong to a partition of this partitioner. */
+    /** Returns the range of hashes that the partition covers. */
     public HashRange range(PartitionId partition) {
         int bits = Integer.numberOfTrailingZeros(partitions);
         long first = (long) partition.value() << (Long.SIZE - bits);

@@ -12,15 +12,16 @@ public record PendingRingChange(
         RingChange change, Step step, boolean isCancelled, Ring targetRing) {
 
     /**
-     * The steps of a change, each with its own epoch. The new ring is settled after the last step.
+     * The steps of a change, each with its own epoch. After the last step, only the new ring
+     * remains. The ordinals are stored on disk, so only append constants.
      */
     public enum Step {
         /**
-         * Reads go by the old ring, writes by both, and arriving replicas get what they lack. The
-         * ordinals are stored: append only.
+         * Reads use the old ring and writes use both rings, while the new replicas copy the
+         * existing data.
          */
         BEGIN,
-        /** Reads go by the new ring, writes by both. */
+        /** Reads use the new ring, and writes use both rings. */
         SWITCH
     }
 

@@ -3,8 +3,9 @@ package coterie.ring;
 import java.util.stream.IntStream;
 
 /**
- * The mutable assignment of partitions on which the claim algorithm works. It tracks owners, the
- * number of partitions per owner, and the crowding that an owner would cause at each position.
+ * The mutable assignment of partitions to claimants (members that can own partitions) on which
+ * {@link Claim} works. It tracks owners, the number of partitions per owner, and the crowding that
+ * an owner would cause at each position.
  *
  * <p>Two partitions are <em>crowded</em> if they have the same owner or zone and are too close
  * together. The penalty grows as they get closer, and is much higher for an owner than for a zone.
@@ -13,10 +14,12 @@ import java.util.stream.IntStream;
  */
 final class Placement {
 
-    /** Owns a partition that nobody owns. */
     static final int NO_OWNER = -1;
 
-    /** How many times worse two partitions of one owner are than two of one zone. */
+    /**
+     * The penalty for nearby partitions with the same owner, relative to the penalty for the same
+     * zone.
+     */
     private static final int SAME_OWNER_PENALTY_FACTOR = 16;
 
     private final Claimants claimants;
@@ -28,8 +31,8 @@ final class Placement {
     private int moves;
 
     /**
-     * @param previousOwners the owner's number, by partition, or {@link #NO_OWNER}; what differs
-     *     from it counts as moved
+     * @param previousOwners the claimant index of each partition's owner, or {@link #NO_OWNER};
+     *     moves are counted against this assignment
      */
     Placement(Claimants claimants, int[] previousOwners, int spacing) {
         this.claimants = claimants;
@@ -74,12 +77,11 @@ final class Placement {
         return owners[partition] != previousOwners[partition];
     }
 
-    /** How many partitions have another owner than before. */
+    /** Returns the number of partitions whose owner has changed. */
     int moves() {
         return moves;
     }
 
-    /** Gives the partition to a claimant. */
     void assign(int partition, int claimant) {
         if (owners[partition] != NO_OWNER) {
             counts[owners[partition]]--;
@@ -91,8 +93,8 @@ final class Placement {
     }
 
     /**
-     * Gives every partition to the owner that it has here, the whole turned so that the fewest have
-     * moved.
+     * Applies a complete assignment, rotated around the ring so that the fewest partitions change
+     * owner.
      */
     void assignAllWithBestRotation(int[] newOwners) {
         int bestRotation = 0;
@@ -117,8 +119,8 @@ final class Placement {
     }
 
     /**
-     * How crowded the claimant would be at this partition, 0 for not at all; as it is, for the
-     * owner.
+     * Returns the crowding penalty that the partition would have if this claimant owned it. 0 means
+     * no crowding.
      */
     int crowding(int partition, int claimant) {
         if (claimant == NO_OWNER) {
@@ -148,20 +150,23 @@ final class Placement {
         return owners[Math.floorMod(partition, owners.length)];
     }
 
-    /** How crowded the owner of the partition is there. */
+    /** Returns the partition's crowding penalty with its current owner. */
     int crowding(int partition) {
         return crowding(partition, owners[partition]);
     }
 
     /**
-     * How much more crowded the ring would be, or less if negative, if the claimant owned this
-     * partition.
+     * Returns the change in the crowding penalty if the claimant took this partition. A negative
+     * value is an improvement.
      */
     int crowdingDelta(int partition, int claimant) {
         return crowding(partition, claimant) - crowding(partition);
     }
 
-    /** How crowded an owner may be at its partition in the best ring that these quotas allow. */
+    /**
+     * Returns the highest penalty that a partition can have in a ring with the best attainable
+     * spacing.
+     */
     static int unavoidableCrowding(Quotas.AttainableSpacing attainable) {
         return switch (attainable) {
             case ZONES -> 0;

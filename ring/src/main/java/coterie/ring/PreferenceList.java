@@ -17,8 +17,8 @@ public final class PreferenceList {
     private final List<NodeId> fallbacks;
 
     /**
-     * @param all distinct nodes in order of preference, an immutable list
-     * @param n how many of them are primaries, at most all
+     * @param all an immutable list of distinct nodes, in order of preference
+     * @param n the number of primaries, at most the size of the list
      */
     PreferenceList(List<NodeId> all, int n) {
         this.all = all;
@@ -26,7 +26,7 @@ public final class PreferenceList {
         this.fallbacks = all.subList(n, all.size());
     }
 
-    /** The number of primaries: the N that was asked for, or all nodes where there are fewer. */
+    /** Returns the number of primaries: the requested N, capped at the number of nodes. */
     public int n() {
         return primaries.size();
     }
@@ -41,25 +41,25 @@ public final class PreferenceList {
         return all;
     }
 
-    /** The nodes that hold the keys of the partition when all is well. */
+    /** Returns the nodes that normally store the partition's keys. */
     public List<NodeId> primaries() {
         return primaries;
     }
 
-    /** The nodes that may stand in for primaries, in the order in which they are to be asked. */
+    /**
+     * Returns the nodes that can replace unreachable primaries, in the order in which to try them.
+     */
     public List<NodeId> fallbacks() {
         return fallbacks;
     }
 
-    /** Whether the node is one of the primaries. */
     public boolean isPrimary(NodeId node) {
         return primaries.contains(node);
     }
 
     /**
-     * The nodes to ask in a sloppy quorum: in the place of each primary the primary itself if it is
-     * reachable, else the first reachable fallback not yet used, else none. So there are at most N,
-     * each node at most once.
+     * Returns up to N distinct nodes to contact for a sloppy quorum. Each unreachable primary is
+     * replaced by the next reachable fallback, or is omitted if no fallback remains.
      */
     public List<Target> targets(Predicate<NodeId> reachable) {
         List<Target> targets = new ArrayList<>(primaries.size());
@@ -90,7 +90,6 @@ public final class PreferenceList {
         return 31 * all.hashCode() + n();
     }
 
-    /** As {@code n1 n2 n3 | n4 n5}. */
     @Override
     public String toString() {
         return primaries + " | " + fallbacks;

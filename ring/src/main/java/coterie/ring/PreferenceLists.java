@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PreferenceLists {
 
-    /** The greatest N for which a partition's list is kept; a longer one is made each time. */
+    /** The largest N for which lists are cached. Lists for a larger N are created on each call. */
     static final int MAX_CACHED_N = 9;
 
     private final List<NodeId> claimants;
@@ -33,7 +33,7 @@ final class PreferenceLists {
 
     /**
      * @param claimants the members with a weight above 0
-     * @param owners the number of the claimant that owns it, by partition
+     * @param owners the claimant index of each partition's owner
      */
     PreferenceLists(Claimants claimants, int[] owners) {
         int count = claimants.count();
@@ -91,8 +91,8 @@ final class PreferenceLists {
     }
 
     /**
-     * Appends the claimants of the walk's stretch: the first of each zone in the order of the walk,
-     * then the second.
+     * Appends {@code ringOrder[from..to)} to {@code order}: the first node of each zone, then the
+     * second of each zone, and so on. This is a stable counting sort by rank within the zone.
      */
     private void appendInterleavedByZone(int[] ringOrder, int from, int to, List<NodeId> order) {
         int[] countByZone = new int[zones.length];

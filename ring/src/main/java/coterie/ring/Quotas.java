@@ -5,13 +5,13 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The number of partitions that each claimant should own: its proportional share, rounded down or
- * up.
+ * The number of partitions that each claimant (a member with a weight above 0) should own: its
+ * proportional share, rounded down or up.
  *
  * <p>Any shares may be rounded up, as long as the total is right. The first priority is that no
- * zone, or failing that no claimant, becomes too large to be spaced. Next come claimants that
- * already own more than their share rounded down, which saves moves. The largest remainders come
- * last (Hamilton's method of apportionment).
+ * zone, or failing that no claimant, gets too many partitions for the spacing rule of {@link
+ * Claim}. Next come claimants that already own more than their share rounded down, which saves
+ * moves. The largest remainders come last (Hamilton's method of apportionment).
  */
 final class Quotas {
 
@@ -22,9 +22,9 @@ final class Quotas {
     enum AttainableSpacing {
         /** Consecutive partitions can all have distinct zones. */
         ZONES,
-        /** Not that, but distinct owners. */
+        /** Consecutive partitions can have distinct owners, but not always distinct zones. */
         OWNERS,
-        /** Neither. */
+        /** Some owner has too many partitions for either kind of spacing. */
         NEITHER
     }
 
@@ -34,8 +34,9 @@ final class Quotas {
     private final int[] quotas;
 
     /**
-     * @param currentCounts how many partitions each claimant owns now
-     * @param spacing how many consecutive partitions are to differ
+     * @param currentCounts the number of partitions that each claimant owns now
+     * @param spacing the number of consecutive partitions that should have distinct owners and
+     *     zones
      */
     Quotas(Claimants claimants, int partitions, int[] currentCounts, int spacing) {
         int count = claimants.count();
@@ -74,28 +75,27 @@ final class Quotas {
     }
 
     /**
-     * How many partitions can bear one mark so that no two of them are among {@code spacing}
-     * consecutive ones.
+     * Returns the maximum number of partitions that one group (an owner or a zone) can have while
+     * they stay {@code spacing} positions apart.
      */
     static int maxPartitionsPerGroup(int partitions, int spacing) {
         return partitions / Math.min(spacing, partitions);
     }
 
-    /** What can be spaced. */
     AttainableSpacing attainableSpacing() {
         return attainableSpacing;
     }
 
     /**
-     * Whether both would still own their share, rounded down or up, if one partition went from one
-     * to the other.
+     * Whether both claimants would still own their share, rounded down or up, after one partition
+     * moves.
      */
     boolean canMoveOnePartition(int donor, int recipient, Placement placement) {
         return placement.count(donor) > minCounts[donor]
                 && placement.count(recipient) < maxCounts[recipient];
     }
 
-    /** What the claimant is to own: one of the two, so that all own all partitions. */
+    /** Returns the claimant's quota. The quotas add up to the number of partitions. */
     int of(int claimant) {
         return quotas[claimant];
     }
@@ -114,7 +114,10 @@ final class Quotas {
                 : AttainableSpacing.NEITHER;
     }
 
-    /** Whether totals within these bounds and none above the room can add up to all partitions. */
+    /**
+     * Whether counts within these bounds, each at most {@code maxPerGroup}, can add up to the
+     * number of partitions.
+     */
     private static boolean canCoverAllPartitions(
             int[] minCounts, int[] maxCounts, int maxPerGroup, int partitions) {
         int maxTotal = 0;

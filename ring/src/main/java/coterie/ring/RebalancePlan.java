@@ -18,9 +18,9 @@ public record RebalancePlan(List<Transfer> transfers, int movedPartitions, int m
     }
 
     /**
-     * Of two rings of the same partitions.
+     * Compares two rings with the same number of partitions.
      *
-     * @param n how many replicas of each partition are counted, at least 1
+     * @param n the number of replicas per partition, at least 1
      */
     public static RebalancePlan between(Ring before, Ring after, int n) {
         int moved = 0;
@@ -32,8 +32,8 @@ public record RebalancePlan(List<Transfer> transfers, int movedPartitions, int m
     }
 
     /**
-     * Everyone keeps what it owns up to its share, rounded down; so many may keep one more as
-     * shares are to be rounded up.
+     * Each member can keep its partitions up to its share, rounded down. Each share that is rounded
+     * up lets one member keep one more. All other partitions must move.
      */
     private static int minMoves(Ring before, Ring after) {
         TreeMap<NodeId, Integer> ownedCounts = new TreeMap<>();

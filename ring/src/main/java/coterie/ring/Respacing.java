@@ -23,12 +23,12 @@ import java.util.List;
 final class Respacing {
 
     /**
-     * How many pairs of partition and claimant one object looks at, at most; what is crowded then
-     * stays so.
+     * The maximum number of (partition, claimant) pairs that one instance examines. Any remaining
+     * crowding is accepted.
      */
     static final int MAX_STEPS = 20_000_000;
 
-    /** How many complete paths are tried for one crowded partition, at most. */
+    /** The maximum number of complete paths to try for one crowded partition. */
     private static final int MAX_TRIALS = 64;
 
     private static final int NONE = -1;
@@ -46,19 +46,16 @@ final class Respacing {
         this.quotas = quotas;
     }
 
-    /**
-     * Removes the crowding that the best ring of these quotas does not have, as far as paths are
-     * found.
-     */
+    /** Tries to remove all crowding that an optimal ring with these quotas would not have. */
     void removeAvoidableCrowding() {
         movesAllowed = placement.partitions();
         reduceCrowdingAbove(Placement.unavoidableCrowding(quotas.attainableSpacing()));
     }
 
     /**
-     * Removes what crowding it can.
+     * Reduces crowding as far as a budget of moves allows.
      *
-     * @param maxMoves how many partitions may have moved in the end
+     * @param maxMoves the maximum total of moved partitions, including those already moved
      */
     void reduceCrowding(int maxMoves) {
         movesAllowed = maxMoves;
@@ -90,7 +87,10 @@ final class Respacing {
         private final List<List<Integer>> partitionsByOwner = new ArrayList<>();
         private final boolean[] visited = new boolean[claimants.count()];
 
-        /** For a partition that is freed, the one that its owner takes for it. */
+        /**
+         * For each partition that its owner would give up, the partition that the owner would
+         * receive in exchange.
+         */
         private final int[] predecessor = new int[placement.partitions()];
 
         private final Deque<Integer> candidatePartitions = new ArrayDeque<>();
@@ -157,8 +157,8 @@ final class Respacing {
         }
 
         /**
-         * Walks the path that ends here; walks back and says no unless the ring as a whole is less
-         * crowded then.
+         * Applies the path that ends at this partition. Rolls it back and returns false unless it
+         * reduces the total crowding within the budget of moves.
          */
         private boolean tryApplyPath(int end, int lastRecipient) {
             trials++;

@@ -44,11 +44,11 @@ public final class Ring {
     }
 
     /**
-     * The first ring of a cluster, the same in whatever order its members are given.
+     * Creates the first ring of a cluster. The order of the members does not affect the result.
      *
-     * @param members with distinct ids, at least one of a weight above 0
+     * @param members members with distinct ids, at least one of which has a weight above 0
      * @param partitions a power of two from 1 to {@value Partitioner#MAX_PARTITIONS}
-     * @throws IllegalArgumentException where the members or the partitions are not as said
+     * @throws IllegalArgumentException if an argument violates these rules
      */
     public static Ring initial(Collection<Member> members, int partitions) {
         Claimants claimants = Claimants.from(members);
@@ -60,11 +60,11 @@ public final class Ring {
     }
 
     /**
-     * The ring of the next epoch, once these are the members; as few partitions as possible change
-     * their owner.
+     * Returns the next epoch's ring for a new set of members, moving as few partitions as possible.
      *
-     * @param members with distinct ids, at least one of a weight above 0; those that stay included
-     * @throws IllegalArgumentException where the members are not as said
+     * @param members all members after the change; their ids must be distinct, and at least one
+     *     must have a weight above 0
+     * @throws IllegalArgumentException if the members violate these rules
      */
     public Ring next(Collection<Member> members) {
         Claimants claimants = Claimants.from(members);
@@ -73,12 +73,12 @@ public final class Ring {
     }
 
     /**
-     * The ring of the next epoch where one node has taken the place of another: the same
-     * partitions, the same weight, its own zone.
+     * Returns the next epoch's ring, in which a node takes over a member's partitions and weight
+     * but keeps its own zone.
      *
-     * @param replaced a member, which goes
-     * @param replacement a standby, or no member yet; its weight is of no account
-     * @throws IllegalArgumentException where the first is no member
+     * @param replaced the member that leaves
+     * @param replacement a standby or a new node; its weight is ignored
+     * @throws IllegalArgumentException if {@code replaced} is not a member
      */
     public Ring replacing(NodeId replaced, Member replacement) {
         Member replacedMember =
@@ -98,27 +98,26 @@ public final class Ring {
     }
 
     /**
-     * A ring as it was written down.
+     * Reconstructs a ring from a stored assignment.
      *
-     * @param owners the owner of each partition, all of them members with a weight above 0
-     * @throws IllegalArgumentException where members or owners are not as said
+     * @param owners the owner of each partition, which must be a member with a weight above 0
+     * @throws IllegalArgumentException if the members or owners are invalid
      */
     public static Ring of(Epoch epoch, Collection<Member> members, List<NodeId> owners) {
         Claimants claimants = Claimants.from(members);
         for (int owner : claimants.indexesOf(owners)) {
             if (owner == Placement.NO_OWNER) {
-                throw new IllegalArgumentException("a partition is owned by no member");
+                throw new IllegalArgumentException(
+                        "every partition's owner must be a member with a weight above 0");
             }
         }
         return new Ring(epoch, members, claimants, owners);
     }
 
-    /** The same ring under another number. */
     public Ring withEpoch(Epoch newEpoch) {
         return epoch.equals(newEpoch) ? this : new Ring(newEpoch, this);
     }
 
-    /** Whether every partition has the same preference list in both. */
     public boolean hasSamePreferenceLists(Ring other) {
         return partitioner.equals(other.partitioner)
                 && partitioner.all().stream()
@@ -132,41 +131,39 @@ public final class Ring {
         return owners;
     }
 
-    /** How many members may hold partitions: all but the standbys. */
+    /** Returns the number of members that can own partitions. */
     public int nonStandbyCount() {
         return nonStandbyCount;
     }
 
-    /** The number of this ring. */
     public Epoch epoch() {
         return epoch;
     }
 
-    /** How keys map to partitions. */
     public Partitioner partitioner() {
         return partitioner;
     }
 
-    /** All members, standbys among them, by id. */
+    /** Returns all members, including standbys, sorted by id. */
     public List<Member> members() {
         return members;
     }
 
-    /** The member of this id, if there is one. */
     public Optional<Member> member(NodeId id) {
         return members.stream().filter(member -> member.id().equals(id)).findAny();
     }
 
     /**
-     * The owner of a partition.
-     *
-     * @throws IndexOutOfBoundsException where this ring has no such partition
+     * @throws IndexOutOfBoundsException if this ring has no such partition
      */
     public NodeId owner(PartitionId partition) {
         return owners.get(partition.value());
     }
 
-    /** The partitions that the node owns, clockwise from 0; none for a stranger or a standby. */
+    /**
+     * Returns the node's partitions in ascending order. The list is empty for a standby or a
+     * non-member.
+     */
     public List<PartitionId> partitionsOwnedBy(NodeId node) {
         return partitioner.all().stream()
                 .filter(partition -> owner(partition).equals(node))
@@ -174,12 +171,12 @@ public final class Ring {
     }
 
     /**
-     * The nodes for the keys of a partition, the first {@code n} of them primaries, or all where
-     * there are fewer. The order of the nodes does not depend on {@code n}. Cheap enough for each
-     * request.
+     * Returns the partition's preference list with {@code n} primaries, or fewer if there are not
+     * enough nodes. The order of the nodes does not depend on {@code n}. Lists are cached, so this
+     * can be called for every request.
      *
-     * @throws IllegalArgumentException where {@code n} is below 1
-     * @throws IndexOutOfBoundsException where this ring has no such partition
+     * @throws IllegalArgumentException if {@code n} is below 1
+     * @throws IndexOutOfBoundsException if this ring has no such partition
      */
     public PreferenceList preferenceList(PartitionId partition, int n) {
         if (n < 1) {
@@ -201,7 +198,6 @@ public final class Ring {
         return 31 * epoch.hashCode() + owners.hashCode();
     }
 
-    /** Epoch, members and partitions in brief. */
     @Override
     public String toString() {
         return "ring "

@@ -9,13 +9,15 @@ import java.util.List;
  */
 public sealed interface RingChange {
 
-    /** The member whose place in the ring changes; the one that joins where one takes another's. */
+    /**
+     * Returns the member that the change applies to. For {@link Replace}, this is the replacement.
+     */
     NodeId subject();
 
     /**
      * A node becomes a member.
      *
-     * @param member with a weight of 0 it joins as a standby
+     * @param member the new member, which joins as a standby if its weight is 0
      */
     record Join(Member member) implements RingChange {
         @Override
@@ -62,15 +64,15 @@ public sealed interface RingChange {
     }
 
     /**
-     * Several members leave, are removed or are reshaped in one change, so that none waits for
-     * another and data moves only once.
+     * Several members leave, are removed, or change weight or zone in one change, so that none
+     * waits for another and data moves only once.
      *
-     * @param parts two or more of one kind, for different members
+     * @param parts two or more changes of the same type, for different members
      */
     record Several(List<RingChange> parts) implements RingChange {
 
         /**
-         * @throws IllegalArgumentException naming the rule that the parts break
+         * @throws IllegalArgumentException if the changes cannot be combined
          */
         public Several {
             parts = List.copyOf(parts);
@@ -92,17 +94,16 @@ public sealed interface RingChange {
         }
     }
 
-    /** The one change that consists of these. */
+    /** Combines one or more changes into a single change. */
     static RingChange of(List<RingChange> parts) {
         return parts.size() == 1 ? parts.getFirst() : new Several(parts);
     }
 
-    /** What it does to each member that it names. */
+    /** Returns the individual changes of a combined change, or just this change. */
     default List<RingChange> parts() {
         return List.of(this);
     }
 
-    /** The members that go with this change. */
     default List<NodeId> departingMembers() {
         return switch (this) {
             case Leave leave -> List.of(leave.subject());
@@ -116,7 +117,7 @@ public sealed interface RingChange {
         };
     }
 
-    /** Whether the members that go are given up, so that nobody waits for them. */
+    /** Whether the change proceeds without waiting for the departing members. */
     default boolean treatsDepartingAsDead() {
         return switch (this) {
             case Remove _ -> true;
@@ -126,7 +127,7 @@ public sealed interface RingChange {
         };
     }
 
-    /** The ring that it makes of the one before; the change must be valid for that ring. */
+    /** Returns the ring after this change. The change must be valid for the given ring. */
     default Ring appliedTo(Ring ring) {
         if (this instanceof Replace replace) {
             return ring.replacing(replace.replaced(), replace.by());

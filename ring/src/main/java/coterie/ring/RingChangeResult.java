@@ -22,11 +22,11 @@ public sealed interface RingChangeResult {
      * constants.
      */
     enum Reason {
-        /** It names somebody who is no member. */
+        /** The change refers to a node that is not a member. */
         UNKNOWN_MEMBER,
-        /** It does not go together with what is, or with what is in progress. */
+        /** The change conflicts with the current membership or with a change in progress. */
         CONFLICT,
-        /** It makes no sense whatever is. */
+        /** The change is invalid regardless of the cluster's state. */
         INVALID
     }
 }

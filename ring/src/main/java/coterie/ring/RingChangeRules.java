@@ -11,7 +11,7 @@ final class RingChangeRules {
 
     private static final String FORCE_ADVICE = "use force to proceed";
 
-    /** A change of weight knows no force. */
+    /** A weight change has no force option, so the operator must use leave instead. */
     private static final String LEAVE_ADVICE = "use leave with force to proceed";
 
     private final Membership membership;
@@ -22,7 +22,10 @@ final class RingChangeRules {
         this.largestN = largestN;
     }
 
-    /** Why the change can't be made, or null if it can. */
+    /**
+     * Returns the rejection, or null if the change is valid. The other checks follow the same
+     * convention.
+     */
     static @Nullable Rejected check(Membership membership, RingChange change, int largestN) {
         PendingRingChange inProgress = membership.pendingChange();
         if (inProgress != null) {
@@ -53,7 +56,7 @@ final class RingChangeRules {
         return null;
     }
 
-    /** Whether enough members keep partitions after these leave, are removed or are reshaped. */
+    /** Rejects changes that would leave too few members that can own partitions. */
     private @Nullable Rejected checkEnoughMembersRemain(List<RingChange> parts) {
         List<String> departingOwners = new ArrayList<>();
         boolean force = true;

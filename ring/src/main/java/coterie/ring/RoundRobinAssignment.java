@@ -6,19 +6,20 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Assigns all partitions from scratch in round-robin order, and meets the spacing whenever that is
- * possible.
+ * Assigns all partitions from scratch to the claimants (members that can own partitions) in
+ * round-robin order. Whenever possible, it meets the spacing T: any T consecutive partitions have
+ * distinct zones, or else distinct owners.
  *
- * <p>With Q partitions and spacing T, the ring is cut into ⌊Q/T⌋ rows of at least T partitions
- * each. The quotas are dealt over the rows like cards, zone by zone and claimant by claimant, and
- * each card is appended to its row. If a zone has no more cards than there are rows, its cards land
- * in different rows. In adjacent rows, they land in the same column or one further along, so they
- * are at least T apart. They could be one closer only if a zone with a card for every row did not
- * start in the first row. Such zones are therefore dealt first, which makes each of them start
- * there.
+ * <p>The ring's Q partitions are divided into ⌊Q/T⌋ rows of at least T consecutive partitions. This
+ * grid is filled column by column, with each claimant's quota in turn, grouped by zone. If a zone
+ * has no more partitions than there are rows, they are all in different rows. In adjacent rows,
+ * they are in the same column or the next, so they are at least T apart. They could be closer only
+ * if a zone with a partition in every row did not start in the first row. Such zones are therefore
+ * assigned first, which makes each of them start there.
  *
- * <p>The only requirement is thus that no zone has more than ⌊Q/T⌋ cards, and no assignment can be
- * spaced without that. If a zone has more, the same argument applies to claimants.
+ * <p>The only requirement is thus that no zone has more than ⌊Q/T⌋ partitions, and no assignment
+ * can meet the spacing otherwise. If a zone has more, the same argument applies to individual
+ * claimants.
  */
 final class RoundRobinAssignment {
 
@@ -32,19 +33,19 @@ final class RoundRobinAssignment {
         this.partitions = partitions;
     }
 
-    /** The owner's number, by partition. */
+    /** Returns the claimant index of each partition's owner. */
     int[] owners(int spacing) {
         int maxPerGroup = Quotas.maxPartitionsPerGroup(partitions, spacing);
         int largestQuota = IntStream.range(0, claimants.count()).map(quotas::of).max().orElse(0);
-        // Where even a claimant exceeds the room, nothing is spaced; rows enough for its cards keep
-        // them apart at least.
+        // If one claimant exceeds the limit, the spacing cannot be met. Using a row for each of its
+        // partitions still spreads them evenly.
         return distributeOverRows(
                 assignmentOrder(maxPerGroup), Math.max(maxPerGroup, largestQuota));
     }
 
     /**
-     * Claimants, those of a zone together, but for those that must be dealt first to fill a place
-     * of every row.
+     * Orders the claimants zone by zone, except that a claimant or zone with a partition in every
+     * row comes first.
      */
     private List<Integer> assignmentOrder(int maxPerGroup) {
         int[] zoneTotals =

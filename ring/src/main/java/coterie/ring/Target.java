@@ -12,17 +12,15 @@ import org.jspecify.annotations.Nullable;
  */
 public record Target(NodeId node, @Nullable NodeId fallbackFor) {
 
-    /** A primary. */
     public static Target primary(NodeId node) {
         return new Target(node, null);
     }
 
-    /** Whether the node is a primary of the key. */
     public boolean isPrimary() {
         return fallbackFor == null;
     }
 
-    /** The primary whose part the node takes: itself, or the one for which it stands in. */
+    /** Returns the node itself if it is a primary, and otherwise the primary that it replaces. */
     public NodeId intendedPrimary() {
         return fallbackFor == null ? node : fallbackFor;
     }

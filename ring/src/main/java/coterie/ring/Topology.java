@@ -15,37 +15,36 @@ import org.jspecify.annotations.Nullable;
 public record Topology(Ring readRing, @Nullable Ring extraWriteRing) {
 
     /**
-     * @throws IllegalArgumentException where the two rings are of different partitions or epochs
+     * @throws IllegalArgumentException if the rings differ in partition count or epoch
      */
     public Topology {
         if (extraWriteRing != null
                 && (!extraWriteRing.partitioner().equals(readRing.partitioner())
                         || !extraWriteRing.epoch().equals(readRing.epoch()))) {
             throw new IllegalArgumentException(
-                    readRing + " and " + extraWriteRing + " have no epoch in common");
+                    readRing + " and " + extraWriteRing + " differ in epoch or partition count");
         }
     }
 
-    /** Of a cluster where nothing changes. */
+    /** Returns the topology of a cluster with no ring change in progress. */
     public static Topology singleRing(Ring ring) {
         return new Topology(ring, null);
     }
 
-    /** The number of this topology. */
     public Epoch epoch() {
         return readRing.epoch();
     }
 
-    /** Whether the cluster passes from one ring to another. */
+    /** Whether a ring change is in progress. */
     public boolean isChanging() {
         return extraWriteRing != null;
     }
 
     /**
-     * The preference lists of which a write needs its quorum, each: one, or two where the primaries
-     * differ.
+     * Returns the preference lists in each of which a write must reach its quorum. There are two if
+     * the rings have different primaries, and otherwise one.
      *
-     * @param n how many are primaries, at least 1; all where there are fewer
+     * @param n the number of primaries, at least 1; it is capped at the number of nodes
      */
     public List<PreferenceList> writePreferenceLists(PartitionId partition, int n) {
         PreferenceList first = readRing.preferenceList(partition, n);
@@ -59,8 +58,8 @@ public record Topology(Ring readRing, @Nullable Ring extraWriteRing) {
     }
 
     /**
-     * Whether the node may own partitions by every ring: it neither comes nor goes with a change in
-     * progress.
+     * Whether the node can own partitions in every ring, so it is not joining, leaving or a
+     * standby.
      */
     public boolean isActiveInAllRings(NodeId node) {
         return canOwnPartitions(readRing, node)
@@ -71,7 +70,7 @@ public record Topology(Ring readRing, @Nullable Ring extraWriteRing) {
         return ring.member(node).map(Member::canOwnPartitions).orElse(false);
     }
 
-    /** Whether the node is a member by any of the rings. */
+    /** Whether the node is a member of either ring. */
     public boolean hasMember(NodeId node) {
         return readRing.member(node).isPresent()
                 || (extraWriteRing != null && extraWriteRing.member(node).isPresent());

@@ -15,20 +15,20 @@ import java.util.List;
 public record Transfer(PartitionId partition, NodeId from, NodeId to) {
 
     /**
-     * The transfers that bring every partition to its first {@code n} nodes in the ring after, by
-     * partition.
+     * Returns the transfers that copy each partition to its {@code n} primaries in the new ring,
+     * ordered by partition.
      *
-     * @throws IllegalArgumentException where the rings do not have the same partitions, or {@code
-     *     n} is below 1
+     * @throws IllegalArgumentException if the rings differ in partition count, or {@code n} is
+     *     below 1
      */
     public static List<Transfer> between(Ring before, Ring after, int n) {
         if (!before.partitioner().equals(after.partitioner())) {
             throw new IllegalArgumentException(
-                    "rings of "
+                    "the rings must have equal partition counts, but have "
                             + before.partitioner().partitions()
                             + " and "
                             + after.partitioner().partitions()
-                            + " partitions have no transfers between them");
+                            + " partitions");
         }
         List<Transfer> transfers = new ArrayList<>();
         for (PartitionId partition : before.partitioner().all()) {

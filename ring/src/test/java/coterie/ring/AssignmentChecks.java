@@ -8,24 +8,28 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Judges owners by the definitions alone, without any of the claim's own reckoning. */
+/**
+ * Measures the balance and spacing of a partition assignment, independently of the code in {@link
+ * PartitionAssigner}.
+ */
 final class AssignmentChecks {
 
     private AssignmentChecks() {}
 
     /**
-     * How many stretches of consecutive partitions, of the claim's spacing, do not have distinct
-     * owners.
+     * Counts the windows of {@link PartitionAssigner#SPACING} consecutive partitions in which an
+     * owner repeats.
      */
     static int windowsWithRepeatedOwner(List<NodeId> owners) {
         return windowsWithRepeats(owners, owner -> owner);
     }
 
-    /** How many stretches do not have owners in distinct zones; nobody who left shares a zone. */
+    /** Counts the windows in which a zone repeats. Each former member counts as a separate zone. */
     static int windowsWithRepeatedZone(Collection<Member> members, List<NodeId> owners) {
         Map<NodeId, String> zones = new HashMap<>();
         members.forEach(member -> zones.put(member.id(), member.zone()));
-        return windowsWithRepeats(owners, owner -> zones.getOrDefault(owner, "left: " + owner));
+        return windowsWithRepeats(
+                owners, owner -> zones.getOrDefault(owner, "former member: " + owner));
     }
 
     private static int windowsWithRepeats(List<NodeId> owners, Function<NodeId, Object> groupOf) {
@@ -41,7 +45,7 @@ final class AssignmentChecks {
         return violations;
     }
 
-    /** Whether everyone owns its share, rounded down or up. */
+    /** Whether every member owns its proportional share, rounded down or up. */
     static boolean isBalanced(Collection<Member> members, List<NodeId> owners) {
         Map<NodeId, Integer> counts = counts(owners);
         long totalWeight = members.stream().mapToLong(Member::weight).sum();
@@ -53,7 +57,7 @@ final class AssignmentChecks {
                 });
     }
 
-    /** How few partitions can move so that everyone owns its share, wherever they lie. */
+    /** Returns the minimum number of moves that balances the ring, ignoring spacing. */
     static int minimumMoves(Collection<Member> members, List<NodeId> before) {
         Map<NodeId, Integer> counts = counts(before);
         long totalWeight = members.stream().mapToLong(Member::weight).sum();
@@ -71,7 +75,7 @@ final class AssignmentChecks {
         return before.size() - unmovedCount - Math.min(sharesToRoundUp, roundUpCandidates);
     }
 
-    /** How many partitions have different owners. */
+    /** Counts the partitions whose owner has changed. */
     static int moves(List<NodeId> before, List<NodeId> after) {
         int moves = 0;
         for (int i = 0; i < before.size(); i++) {

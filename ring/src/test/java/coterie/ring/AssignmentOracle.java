@@ -4,10 +4,13 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 
-/** Tries every balanced ring of a few members and partitions. */
+/**
+ * A brute-force reference for {@link Claim}. It enumerates every assignment of a few partitions, to
+ * find the fewest moves that reach a balanced ring.
+ */
 final class AssignmentOracle {
 
-    /** None was found. */
+    /** Means that no ring meets the condition. */
     static final int IMPOSSIBLE = Integer.MAX_VALUE;
 
     private final List<Member> claimants;
@@ -25,22 +28,22 @@ final class AssignmentOracle {
     }
 
     /**
-     * The moves to the nearest balanced ring whose owners have distinct zones in any stretch, or
-     * {@link #IMPOSSIBLE}.
+     * Returns the fewest moves to a balanced ring in which nearby partitions have distinct zones,
+     * or {@link #IMPOSSIBLE}.
      */
     int minMovesForDistinctZones() {
         return minMovesForDistinctZones;
     }
 
     /**
-     * The moves to the nearest balanced ring with distinct owners in any stretch, or {@link
-     * #IMPOSSIBLE}.
+     * Returns the fewest moves to a balanced ring in which nearby partitions have distinct owners,
+     * or {@link #IMPOSSIBLE}.
      */
     int minMovesForDistinctOwners() {
         return minMovesForDistinctOwners;
     }
 
-    /** The moves to the nearest balanced ring. */
+    /** Returns the fewest moves to any balanced ring. */
     int minMovesForBalance() {
         return minMovesForBalance;
     }

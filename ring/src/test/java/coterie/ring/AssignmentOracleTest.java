@@ -8,16 +8,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Holds the claim against all rings that there could be, where these are few enough to try. */
+/**
+ * Compares the partition assignment algorithm ({@link PartitionAssigner}) with a brute-force search
+ * over small rings.
+ */
 class AssignmentOracleTest {
 
-    /**
-     * How many moves more than the best of all spaced rings the claim makes in the worst of these
-     * examples.
-     */
+    /** The most moves by which the algorithm exceeds the optimum in these examples. */
     private static final int MAX_EXTRA_MOVES = 3;
 
-    /** Members, and who owned what before, which may be anybody. */
+    /** The members, and an arbitrary previous assignment that may include non-members. */
     private record Case(List<Member> members, List<NodeId> previousOwners) {}
 
     @Test

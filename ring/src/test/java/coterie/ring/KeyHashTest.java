@@ -26,8 +26,8 @@ class KeyHashTest {
     }
 
     /**
-     * What the xxHash project's sanity test expects of the first bytes of its generated buffer,
-     * seed 0.
+     * The hashes that the xxHash project's sanity test expects for prefixes of its generated
+     * buffer, with seed 0.
      */
     @ParameterizedTest
     @CsvSource({

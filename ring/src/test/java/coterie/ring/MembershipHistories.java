@@ -5,20 +5,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator.SplittableGenerator;
 
-/** Random clusters and what happens to their members. */
+/** Generates random clusters and sequences of membership changes. */
 final class MembershipHistories {
 
     private MembershipHistories() {}
 
     /**
-     * A cluster's life.
+     * A cluster's membership over time.
      *
-     * @param partitions how many it was founded with
-     * @param steps the members at its birth and after each change
+     * @param partitions the number of partitions
+     * @param steps the members at bootstrap and after each change
      */
     record History(int partitions, List<List<Member>> steps) {}
 
-    /** How clusters are made: how large, in how many zones, with which weights. */
+    /** The parameters for generating a cluster's members. */
     private record ClusterParameters(int maxMembers, int zones, int maxWeight, boolean evenZones) {
 
         Member member(int number, SplittableGenerator random) {
@@ -29,8 +29,8 @@ final class MembershipHistories {
     }
 
     /**
-     * Clusters of 1 to 200 members and 16 to 1,024 partitions, their joins, leaves and changed
-     * weights and zones.
+     * Generates clusters of 1 to 200 members and 16 to 1,024 partitions, with joins, leaves, and
+     * changes of weight and zone.
      */
     static Gen<History> histories(int changes) {
         return random -> {
@@ -63,7 +63,9 @@ final class MembershipHistories {
         };
     }
 
-    /** Members of a small cluster, of any zones and weights, standbys among them. */
+    /**
+     * Generates the members of a small cluster with random zones and weights, including standbys.
+     */
     static Gen<List<Member>> members(int maxMembers, int zones, int maxWeight) {
         return random -> {
             List<Member> members = new ArrayList<>();

@@ -16,7 +16,10 @@ class MembershipTest {
     private static final int CHANGES = 12;
     private static final int PARTITIONS = 16;
 
-    /** What is done to a membership, with numbers that pick from what there is. */
+    /**
+     * A random membership operation. The numbers select its type, the members involved and a
+     * weight.
+     */
     private record RandomOperation(int kind, int subjectIndex, int replacementIndex, int weight) {}
 
     private static final Gen<List<RandomOperation>> operations =
@@ -155,7 +158,7 @@ class MembershipTest {
                 });
     }
 
-    /** The rule on which all else rests, see {@link Topology}. */
+    /** The main safety invariant of ring changes; see {@link Topology}. */
     @Test
     void strictReadQuorumIntersectsWriteQuorumsOfSameAndAdjacentEpochs() {
         Property.forAll(
@@ -191,7 +194,7 @@ class MembershipTest {
         }
     }
 
-    /** Whether any R of the one list and any W of the other have a node in common. */
+    /** Whether every R read replicas and every W write replicas have a node in common. */
     private static boolean alwaysIntersect(
             List<NodeId> readReplicas, int r, List<NodeId> writeReplicas, int w) {
         long common = readReplicas.stream().filter(writeReplicas::contains).count();
@@ -278,7 +281,9 @@ class MembershipTest {
         assertThat(leaving.states()).containsEntry(id(4), MemberState.LEAVING);
         assertThat(leaving.advance().advance().formerMembers()).containsExactly(id(4));
         Membership removed = apply(standby, new RingChange.Remove(id(4), false));
-        assertThat(removed.formerMembers()).as("nobody waits for the dead").containsExactly(id(4));
+        assertThat(removed.formerMembers())
+                .as("a dead standby is removed in one epoch")
+                .containsExactly(id(4));
     }
 
     @Test

@@ -12,12 +12,16 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests partition assignment. <em>Spacing</em> is the rule that nearby partitions have distinct
+ * zones or owners.
+ */
 class PartitionAssignerTest {
 
     private static final int HISTORIES = 80;
     private static final int CHANGES = 12;
 
-    /** One change of a history: its members, the owners before and after. */
+    /** One membership change: the new members, and the partitions' owners before and after. */
     private record Change(List<Member> members, List<NodeId> before, List<NodeId> after) {
 
         int minMoves() {
@@ -39,7 +43,10 @@ class PartitionAssignerTest {
             };
         }
 
-        /** Whether there are zones, or owners, enough for spacing and none of them is large. */
+        /**
+         * Whether the precondition of {@link PartitionAssigner#extraMovesForSpacing} holds: there
+         * are enough zones or owners, and none is large.
+         */
         boolean isSpacingEasyToMeet() {
             Function<Member, String> groupOf =
                     attainableSpacing() == Quotas.AttainableSpacing.ZONES

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Prints how balanced a ring of 1,000 members in 10 zones is, and what joins and leaves move. */
+/**
+ * Checks and prints the balance of a ring of 1,000 members in 10 zones, and how many partitions
+ * each join or leave moves.
+ */
 class RingSimulationTest {
 
     private static final int MEMBERS = 1_000;
@@ -20,7 +23,7 @@ class RingSimulationTest {
                 new ArrayList<>(
                         IntStream.range(0, MEMBERS).mapToObj(RingSimulationTest::member).toList());
         Ring ring = Ring.initial(members, PARTITIONS);
-        print("founding", ring, 0, 0);
+        print("initial", ring, 0, 0);
         for (int i = 0; i < 6; i++) {
             if (i % 2 == 0) {
                 members.add(member(MEMBERS + i));

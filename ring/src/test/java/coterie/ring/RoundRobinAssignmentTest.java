@@ -7,7 +7,7 @@ import coterie.ring.property.Property;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The deal alone, without the search that would make good what it did wrong. */
+/** Tests the round-robin assignment without {@link Respacing}, which could hide its mistakes. */
 class RoundRobinAssignmentTest {
 
     @Test

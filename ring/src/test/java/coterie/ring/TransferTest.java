@@ -67,7 +67,8 @@ class TransferTest {
                 .isThrownBy(() ->
                         Transfer.between(
                                 Ring.initial(members(3), 16), Ring.initial(members(3), 32), 3))
-                .withMessage("rings of 16 and 32 partitions have no transfers between them");
+                .withMessage(
+                        "the rings must have equal partition counts, but have 16 and 32 partitions");
     }
 
     private static List<Member> members(int count) {

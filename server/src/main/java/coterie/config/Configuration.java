@@ -21,9 +21,9 @@ public record Configuration(NodeIdentity identity, Settings settings, List<Strin
     private static final String REMEDY = "give --tls.cert or --secret-file, or --insecure";
 
     /**
-     * Reads and checks what the sources say.
+     * Parses and validates the settings.
      *
-     * @throws InvalidSettingException naming every mistake
+     * @throws InvalidSettingException listing every error
      */
     public static Configuration from(SettingSources sources) {
         SettingValues values = new SettingValues(sources);
@@ -81,8 +81,8 @@ public record Configuration(NodeIdentity identity, Settings settings, List<Strin
     }
 
     /**
-     * Whether other machines may reach it. A name that is unknown cannot be bound, and that is told
-     * then.
+     * Whether other machines may reach the address. False for an unknown host, which is reported
+     * later when binding fails.
      */
     public static boolean isExposed(HostPort address) {
         try {

@@ -16,7 +16,9 @@ public final class FileProblem {
 
     private FileProblem() {}
 
-    /** The reason alone, without the file's name where the exception keeps them apart. */
+    /**
+     * The reason for the failure, without the file name if the exception stores the two separately.
+     */
     public static String reason(IOException failure) {
         return switch (failure) {
             case NoSuchFileException _ -> "there is no such file or directory";

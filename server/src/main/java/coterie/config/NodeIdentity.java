@@ -48,9 +48,9 @@ public record NodeIdentity(
     }
 
     /**
-     * Reads and checks what the sources say.
+     * Parses and validates the settings.
      *
-     * @throws InvalidSettingException naming every setting that is missing or not allowed
+     * @throws InvalidSettingException listing every setting that is missing or invalid
      */
     public static NodeIdentity from(SettingSources sources) {
         NodeIdentity identity = read(new SettingValues(sources));
@@ -58,7 +58,10 @@ public record NodeIdentity(
         return Objects.requireNonNull(identity);
     }
 
-    /** Null where a mistake was noted that leaves it open who the node is. */
+    /**
+     * Records any errors in the sources, and returns null if a required part of the identity is
+     * missing or invalid.
+     */
     static @Nullable NodeIdentity read(SettingValues values) {
         SettingSources sources = values.sources();
         NodeId id = sources.tryRead(() -> id(sources, Setting.ID, required(sources, Setting.ID)));
@@ -117,8 +120,8 @@ public record NodeIdentity(
     }
 
     /**
-     * The same, but for the port where it serves clients. Who serves them at every address is found
-     * where its peers find it, unless it says else.
+     * Returns a copy with this HTTP port. A node that listens on a wildcard address advertises the
+     * host of its peer address, unless {@code advertiseHttp} is set.
      */
     public NodeIdentity withHttpPort(int port) {
         HostPort httpAddress = new HostPort(http.host(), port);

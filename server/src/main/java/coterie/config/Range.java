@@ -38,7 +38,7 @@ record Range(
         this(min, max, _ -> true, List.of(), text, null);
     }
 
-    /** Of a value that is no quantity. */
+    /** The range of a non-numeric value, which has only a description. */
     static Range describedAs(String text) {
         return new Range(0, 0, text);
     }
@@ -92,7 +92,7 @@ record Range(
         return new Range(min, max, rule, choices, text, value);
     }
 
-    /** The words as a message has them. */
+    /** The description without backquotes, for error messages. */
     String plainText() {
         return text.replace("`", "");
     }

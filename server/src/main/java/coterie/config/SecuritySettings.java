@@ -29,7 +29,7 @@ public record SecuritySettings(
         boolean localHostsOnly,
         boolean isInsecure) {
 
-    /** What the HTTP API needs of these settings. */
+    /** The part of these settings that the HTTP API needs. */
     public AccessPolicy access() {
         return new AccessPolicy(
                 rootTokens,
@@ -110,7 +110,7 @@ public record SecuritySettings(
                 });
     }
 
-    /** With what the node's URL begins. */
+    /** The scheme of the node's URL. */
     public String scheme() {
         return tls == null ? "http" : "https";
     }

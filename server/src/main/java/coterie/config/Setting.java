@@ -99,7 +99,8 @@ public enum Setting {
     IDLE_TIMEOUT(
             "connections.idle-timeout",
             Topic.LIMITS,
-            // A request may take 60 s, and its connection is silent meanwhile.
+            // Above 60 s, because a request may take that long without any traffic on its
+            // connection.
             Range.durations("61s", "1d").withDefault("2m"),
             "how long a client connection may be idle before it is closed, from 61s to 24h"),
     SLOW_TIMEOUT(
@@ -312,7 +313,6 @@ public enum Setting {
             this.title = title;
         }
 
-        /** In a few words. */
         public String title() {
             return title;
         }
@@ -335,17 +335,16 @@ public enum Setting {
         this.description = description;
     }
 
-    /** The name in files, nested by its dots, and behind {@code --} in flags. */
+    /** The name in YAML files, where dots denote nesting, and in flags after {@code --}. */
     public String key() {
         return key;
     }
 
-    /** What it is about. */
     public Topic topic() {
         return topic;
     }
 
-    /** The value where nobody sets it, or null where there is none or it depends. */
+    /** The default, or null if there is none or it is computed at run time. */
     public @Nullable String defaultValue() {
         return range.defaultValue();
     }
@@ -355,12 +354,10 @@ public enum Setting {
         return range;
     }
 
-    /** What it means, in a line. */
     public String description() {
         return description;
     }
 
-    /** The name in the environment. */
     public String environmentVariable() {
         return ENVIRONMENT_PREFIX
                 + key.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
@@ -376,18 +373,24 @@ public enum Setting {
         return null;
     }
 
-    /** Whether it is true or false, so that its flag needs no value. */
+    /** Whether the setting is a boolean, so that its flag needs no value. */
     public boolean isBoolean() {
         return range.equals(Range.BOOLEAN_DEFAULT_TRUE)
                 || range.equals(Range.BOOLEAN_DEFAULT_FALSE);
     }
 
-    /** Whether any word may be its value, and means itself: a name, a directory, an address. */
+    /**
+     * Whether the value is free text, such as a name, a directory or an address, which must not be
+     * converted to a YAML type.
+     */
     boolean isText() {
         return (isNodeSpecific() || topic == Topic.SECURITY) && !isBoolean();
     }
 
-    /** Whether the setting says who one node is, so that it makes no sense for a whole cluster. */
+    /**
+     * Whether the setting is part of one node's identity, and so cannot be shared by a cluster.
+     * Such settings are declared before {@code PARTITIONS}.
+     */
     public boolean isNodeSpecific() {
         return compareTo(PARTITIONS) < 0;
     }

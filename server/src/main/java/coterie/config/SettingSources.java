@@ -19,7 +19,7 @@ public final class SettingSources {
 
     private static final String ENVIRONMENT_PREFIX = "COTERIE_";
 
-    /** Variables that the launcher, the commands and the build know. */
+    /** Variables that are not settings, but are used by the launcher, the commands or the build. */
     private static final List<String> OTHER_VARIABLES =
             List.of(
                     "COTERIE_JAVA_OPTS",
@@ -45,9 +45,9 @@ public final class SettingSources {
     record RawValue(String text, String origin) {}
 
     /**
-     * Takes in a YAML file, or standard input for {@code -}. Call it before the others.
+     * Loads a YAML file, or standard input for {@code -}. Call it before adding the other sources.
      *
-     * @throws InvalidSettingException where it cannot be read as YAML; other mistakes are noted
+     * @throws InvalidSettingException if the file cannot be read as YAML; other errors are recorded
      */
     public SettingSources file(Path path) {
         SettingsFile.read(path, this);
@@ -66,15 +66,15 @@ public final class SettingSources {
         fileWarnings.add(warning);
     }
 
-    /** What the file says that cannot be honoured, but does not prevent a start. */
+    /** Problems in the file that do not prevent the node from starting. */
     public List<String> fileWarnings() {
         return List.copyOf(fileWarnings);
     }
 
     /**
-     * Takes in the environment.
+     * Loads the environment variables.
      *
-     * @param warnings told of each variable that looks like a setting and is none
+     * @param warnings receives a warning for each unknown {@code COTERIE_} variable
      */
     public SettingSources environment(Map<String, String> variables, Consumer<String> warnings) {
         new TreeMap<>(variables)
@@ -103,18 +103,21 @@ public final class SettingSources {
         return this;
     }
 
-    /** Takes in a flag's value. */
+    /** Adds a flag's value. */
     public SettingSources flag(Setting setting, String text) {
         rawValues.put(setting, new RawValue(text, "--" + setting.key()));
         return this;
     }
 
-    /** Notes a mistake and goes on, so that all are told at once. */
+    /** Records an error instead of throwing it, so that all errors are reported together. */
     void recordError(InvalidSettingException error) {
         errors.add(String.valueOf(error.getMessage()));
     }
 
-    /** What is read, or null where it has a mistake, which is noted. */
+    /**
+     * Returns the supplier's result or, if the setting is invalid, records the error and returns
+     * null.
+     */
     <T> @Nullable T tryRead(Supplier<@Nullable T> read) {
         try {
             return read.get();
@@ -124,7 +127,7 @@ public final class SettingSources {
         }
     }
 
-    /** Throws all mistakes that were noted, a line each. */
+    /** Throws an exception with one line for each recorded error, if there are any. */
     void throwIfInvalid() {
         if (!errors.isEmpty()) {
             throw new InvalidSettingException(String.join("\n", errors));
@@ -137,13 +140,16 @@ public final class SettingSources {
         return value == null ? "default" : value.origin();
     }
 
-    /** The value given last, or the default, or null. */
+    /**
+     * The value from the source with the highest precedence, or else the default. Null if there is
+     * neither.
+     */
     public @Nullable String text(Setting setting) {
         RawValue value = rawValues.get(setting);
         return value != null ? value.text() : setting.defaultValue();
     }
 
-    /** Whether anybody set it. */
+    /** Whether any source sets the setting. */
     public boolean has(Setting setting) {
         return rawValues.containsKey(setting);
     }
@@ -161,7 +167,7 @@ public final class SettingSources {
                         : origin + " '" + value.text() + "' " + reason);
     }
 
-    /** The error for a name that is no setting. */
+    /** The error for an unknown setting name. */
     static InvalidSettingException unknown(String name, String origin) {
         List<String> knownNames = Arrays.stream(Setting.values()).map(Setting::key).toList();
         return new InvalidSettingException(

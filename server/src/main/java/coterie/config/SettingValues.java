@@ -81,12 +81,15 @@ record SettingValues(SettingSources sources) {
         return range.min();
     }
 
-    /** Null where none is given. */
+    /** Returns null if the setting is not set. */
     @Nullable Path path(Setting setting) {
         return file(setting, path -> path);
     }
 
-    /** What the setting's file holds; null where none is given, or it cannot be used. */
+    /**
+     * Reads the file that the setting names. Returns null if the setting is not set, or if the file
+     * is unusable, which is recorded as an error.
+     */
     <T> @Nullable T file(Setting setting, FileReader<T> reader) {
         try {
             return sources.has(setting) ? reader.read(Path.of(text(setting).strip())) : null;

@@ -52,7 +52,7 @@ public record Settings(
     public enum Durability {
         /** Before it is acknowledged. */
         SYNC,
-        /** Within an interval after it. */
+        /** Within the sync interval after it is acknowledged. */
         ASYNC
     }
 
@@ -67,11 +67,14 @@ public record Settings(
             Durability durability, Duration syncInterval, OptionalInt shards, long reserveBytes) {
 
         /**
-         * A container sees all cores of its host, and each shard costs threads, memory and disk.
+         * Caps the default, because a container can see all cores of its host, and each shard costs
+         * threads, memory and disk space.
          */
         static final int MAX_DEFAULT_SHARDS = 16;
 
-        /** The shards of a new data directory, if so many cores are available for event loops. */
+        /**
+         * The number of shards for a new data directory, given the cores available for event loops.
+         */
         public int shardsFor(int cores) {
             return shards.orElse(Math.min(cores, MAX_DEFAULT_SHARDS));
         }
@@ -93,7 +96,7 @@ public record Settings(
      */
     public record AntiEntropy(boolean enabled, Duration interval) {}
 
-    /** What the roles of a node with so many shards go by. */
+    /** Converts to the replication settings of a node with this number of shards. */
     public NodeSettings toNodeSettings(int shards) {
         return new NodeSettings(
                 new SiblingLimits(
@@ -119,9 +122,9 @@ public record Settings(
     }
 
     /**
-     * Reads and checks what the sources say.
+     * Parses and validates the settings.
      *
-     * @throws InvalidSettingException naming every setting that is not allowed
+     * @throws InvalidSettingException listing every invalid setting
      */
     public static Settings from(SettingSources sources) {
         Settings settings = read(new SettingValues(sources));

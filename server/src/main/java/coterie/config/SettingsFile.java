@@ -73,7 +73,8 @@ final class SettingsFile {
             sources.warn(location + " overrides its value in " + earlier.origin() + "; remove one");
         }
         boolean isNull = entry.value() instanceof Scalar scalar && scalar.isNull();
-        // A template that lost a file name must not leave the node unprotected.
+        // An empty security setting is an error, so that a templating mistake cannot leave the node
+        // unprotected.
         if (isNull && setting.topic() != Setting.Topic.SECURITY) {
             if (entry.value() instanceof Scalar scalar && scalar.text().isEmpty()) {
                 sources.warn(location + " has no value, so its default is used");
@@ -116,14 +117,18 @@ final class SettingsFile {
                             .formatted(location, alias, text));
             return alias;
         }
-        // YAML makes something else of the zone 'no' and of the id '007'.
+        // Text settings stay literal, because YAML would read the zone 'no' as false and the id
+        // '007' as a number.
         if (!scalar.allowsTypeConversion() || setting.isText()) {
             return text;
         }
         return setting.isBoolean() ? bool(text) : number(text, location);
     }
 
-    /** Versions up to 0.2.0 took an alias's name for its value. */
+    /**
+     * Versions up to 0.2.0 used a YAML alias's name as its value, so a data directory may exist
+     * under that name.
+     */
     private static boolean isDataDirectory(String directory) {
         return directory.indexOf('\0') < 0 && Files.exists(Path.of(directory, "coterie.folder"));
     }
@@ -156,7 +161,10 @@ final class SettingsFile {
                 : text;
     }
 
-    /** Members in the flag's form, from text, a mapping, or a list of either. */
+    /**
+     * Converts a string, a mapping, or a list of either to the syntax of {@code --cluster}. Returns
+     * null for any other shape.
+     */
     private static @Nullable String members(Value value) {
         List<String> members = new ArrayList<>();
         for (Value item : value instanceof Sequence list ? list.items() : List.of(value)) {

@@ -32,7 +32,7 @@ import org.yaml.snakeyaml.reader.UnicodeReader;
  * Reads the first document of a YAML file, with aliases and merge keys resolved.
  *
  * <p>It uses SnakeYAML's parser without its composer, which rejects files that released versions
- * accept. What cannot be honoured in those files causes a warning.
+ * accept. Unsupported constructs in those files cause a warning.
  */
 final class YamlDocument {
 

@@ -29,14 +29,15 @@ final class AcceptNotifyingTransport extends NioTransport implements Transport {
     private final ChannelGroup serverChannels =
             new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
 
-    /** Those of a Vert.x that {@link EventLoops} has made. */
+    /** Returns the transport of a Vert.x instance that {@link EventLoops} created. */
     static AcceptNotifyingTransport of(Vertx vertx) {
         return (AcceptNotifyingTransport) ((VertxInternal) vertx).transport();
     }
 
     /**
-     * The watcher is told on the connection's event loop, before anything is read. A socket that is
-     * bound later, to the same port of another address, is not watched.
+     * Registers a listener for connections to the port. It runs on the connection's event loop,
+     * before anything is read. It does not apply to sockets that are bound later to the same port
+     * on another address.
      */
     void setAcceptListener(int port, Consumer<Channel> listener) {
         for (Channel socket : serverChannels) {
@@ -68,7 +69,7 @@ final class AcceptNotifyingTransport extends NioTransport implements Transport {
                 });
     }
 
-    /** Notifies the watcher once Vert.x has set up the connection. */
+    /** Notifies the listener once Vert.x has set up the connection. */
     private static final class AcceptNotifier extends ChannelInboundHandlerAdapter {
 
         private final Consumer<Channel> listener;

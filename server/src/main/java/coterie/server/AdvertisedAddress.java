@@ -18,16 +18,16 @@ import org.slf4j.LoggerFactory;
  * last start. Neither is sufficient alone: {@code --cluster} may still be the list from bootstrap,
  * and the listen address may be unreachable for other nodes.
  *
- * @param listen the listen address
  * @param inClusterOption the node's address in the list of initial members, or null if there is
  *     none
- * @param advertised the advertised address
  */
 record AdvertisedAddress(HostPort listen, @Nullable HostPort inClusterOption, HostPort advertised) {
 
     private static final Logger LOG = LoggerFactory.getLogger(AdvertisedAddress.class);
 
-    /** Finds out where it is found now, and writes down what that rests on. */
+    /**
+     * Determines the addresses to advertise, and saves the inputs for comparison at the next start.
+     */
     static MemberAddress of(
             NodeIdentity identity, MetadataLogFile.Content storedLog, DurableFile file)
             throws StartException {
@@ -48,7 +48,8 @@ record AdvertisedAddress(HostPort listen, @Nullable HostPort inClusterOption, Ho
     }
 
     /**
-     * A full disk is no reason not to start: the next start finds out the same from what stands.
+     * A failure is only logged, because a full disk must not prevent start-up. The next start
+     * derives the same address from the old file.
      */
     private static void write(AdvertisedAddress current, DurableFile file) {
         try {
@@ -59,10 +60,10 @@ record AdvertisedAddress(HostPort listen, @Nullable HostPort inClusterOption, Ho
     }
 
     /**
-     * Where it is found now.
+     * Chooses the peer address for this start.
      *
-     * @param initial where it was to be found when it founded the cluster, or null if it did not
-     * @param previous as it was at the last start, or null where that is not known
+     * @param initial the node's address at bootstrap, or null if it is not an initial member
+     * @param previous the addresses at the last start, or null if unknown
      */
     static AdvertisedAddress resolve(
             NodeIdentity identity,
@@ -92,7 +93,10 @@ record AdvertisedAddress(HostPort listen, @Nullable HostPort inClusterOption, Ho
                 advertised);
     }
 
-    /** Lines of text: where it listens, where it is found, what the list said of it. */
+    /**
+     * The file format: one line each for the listen address, the advertised address and the address
+     * in {@code --cluster}.
+     */
     @Override
     public String toString() {
         return listen + "\n" + advertised + "\n" + (inClusterOption == null ? "" : inClusterOption);

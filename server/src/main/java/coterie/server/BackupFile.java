@@ -51,11 +51,11 @@ public record BackupFile(
                     .build();
 
     /**
-     * The description of a backup.
+     * The description of a backup. The component names are fields of the stored JSON.
      *
-     * @param founded the cluster's bootstrap id
+     * @param founded the id that the cluster was given at bootstrap
      * @param release the release that created the node's data directory
-     * @param ring see {@code BackupSource.Horizon}
+     * @param ring a fingerprint of the replica placement
      * @param verifiedAtMillis the node had every write that other replicas had stored by this time;
      *     0 if unknown
      */
@@ -69,7 +69,7 @@ public record BackupFile(
             long takenAtMillis,
             long verifiedAtMillis) {}
 
-    /** Consumes the rows of a shard. */
+    /** Consumes one ZIP entry, such as the rows of a shard. */
     interface EntryReader {
         void read(InputStream in) throws IOException;
     }
@@ -77,7 +77,8 @@ public record BackupFile(
     static void write(
             Manifest manifest, Snapshot metadataLog, DirectorySnapshot snapshot, OutputStream out)
             throws IOException {
-        // It is closed only when it is whole: the end of a ZIP file says that nothing is missing.
+        // Closed only on success: closing writes the ZIP directory, which marks the backup as
+        // complete.
         ZipOutputStream zip = new ZipOutputStream(out);
         zip.setLevel(Deflater.BEST_SPEED);
         zip.putNextEntry(new ZipEntry(MANIFEST));
@@ -91,16 +92,13 @@ public record BackupFile(
         zip.close();
     }
 
-    /**
-     * A node that comes from a backup has forgotten how it voted, so it votes under a new
-     * incarnation.
-     */
+    /** A restored node has lost its later Paxos votes, so it must vote under a new incarnation. */
     static MetadataLogFile.Content withoutVotes(Snapshot metadataLog) {
         return new MetadataLogFile.Content(
                 new TreeMap<>(), PaxosLog.initialState(metadataLog, new SecureRandom()));
     }
 
-    /** Reads all but the rows. */
+    /** Reads the manifest and the cluster metadata, but not the rows. */
     public static BackupFile open(Path path) throws IOException {
         path.getFileSystem().provider().checkAccess(path, AccessMode.READ);
         if (!Files.isRegularFile(path)) {
@@ -125,7 +123,7 @@ public record BackupFile(
         }
     }
 
-    /** Reads all rows, and fails where they are not as they were written. */
+    /** Reads all rows, and fails if any are corrupt. */
     public void check() throws IOException {
         try {
             for (int shard = 0; shard < manifest.shards(); shard++) {
@@ -139,7 +137,7 @@ public record BackupFile(
     /** Reads a backup from a stream up to its end, and fails unless it is complete. */
     public static Manifest check(InputStream stream) throws IOException {
         try (ZipInputStream zip = new ZipInputStream(new BufferedInputStream(stream))) {
-            // Unlike ZipFile, this class verifies the checksum of each entry.
+            // Unlike ZipFile, ZipInputStream verifies the checksum of each entry.
             requireEntry(zip, MANIFEST);
             Manifest manifest = JSON.readValue(zip.readAllBytes(), Manifest.class);
             requireEntry(zip, METADATA_LOG);
@@ -174,7 +172,9 @@ public record BackupFile(
         return new IOException(file + " is not a complete backup: " + reason, e);
     }
 
-    /** A backup that was taken during an upgrade is from before its cluster had an id. */
+    /**
+     * A backup taken during an upgrade may have no cluster id yet, and then matches any cluster.
+     */
     boolean mayBelongTo(String expectedClusterId) {
         ClusterId clusterId = metadata.id();
         return clusterId == null || clusterId.value().equals(expectedClusterId);
@@ -184,7 +184,7 @@ public record BackupFile(
         read(path, SHARD_PREFIX + shard, reader);
     }
 
-    /** The rows of a shard in the opened file, without a check of their checksum. */
+    /** Does not verify the entry's checksum. */
     static InputStream openShard(ZipFile zip, int shard) throws IOException {
         return zip.getInputStream(zip.getEntry(SHARD_PREFIX + shard));
     }
@@ -195,7 +195,7 @@ public record BackupFile(
         return bytes.toByteArray();
     }
 
-    /** The JDK does not look at an entry's checksum by itself. */
+    /** Also verifies the entry's checksum, which ZipFile does not do. */
     private static void read(Path path, String name, EntryReader reader) throws IOException {
         try (ZipFile zip = new ZipFile(path.toFile())) {
             ZipEntry entry = zip.getEntry(name);

@@ -53,7 +53,10 @@ public final class BackupReader {
     private final Map<Key, Siblings> hints = new HashMap<>();
     private final Set<Version> committedAttempts = new HashSet<>();
 
-    /** By node, the state of the partition whose cells are being read, under its row key. */
+    /**
+     * For each node, the state of the partition whose registers (the replicated states of strong
+     * keys) are being read.
+     */
     private final Map<String, PartitionRow> partitions = new HashMap<>();
 
     private record PartitionRow(short partition, @Nullable PartitionState state) {}
@@ -64,18 +67,18 @@ public final class BackupReader {
 
         void onStrongKey(Key key, String version, Content content) throws IOException;
 
-        /** Names a DynamoDB table, whose items are not visited. */
+        /** Called for each DynamoDB table. The table's items are not visited. */
         default void onTable(String name) {}
 
         /**
-         * A copy of the key cannot be used.
+         * Called if a copy of the key is corrupt.
          *
-         * @param isLost whether there is no other copy
+         * @param isLost whether there is no intact copy
          */
         void onCorruptCopy(Key key, boolean isLost) throws IOException;
     }
 
-    /** Fails unless the backups are complete, and of one cluster and ring. */
+    /** Fails unless all backups are complete and come from the same cluster and ring. */
     public BackupReader(List<BackupFile> backups) throws IOException {
         this.backups = backups;
         this.metadata = Restore.newestBackup(backups).metadata();
@@ -100,7 +103,7 @@ public final class BackupReader {
         return missing;
     }
 
-    /** How many partitions are in no backup, for keys with so many replicas. */
+    /** Counts the partitions that are in no backup, for keys with the given replica count. */
     public long countMissingPartitions(int replicaCount) {
         Ring ring = metadata.membership().ring();
         Set<NodeId> missing = membersWithoutBackup();
@@ -113,7 +116,8 @@ public final class BackupReader {
 
     public void read(Visitor visitor) throws IOException {
         try {
-            // Both come after the rows whose meaning depends on them.
+            // First pass: hints and transaction decisions, which are stored after the rows that
+            // depend on them.
             try (BackupRows rows = open(ShardTable.HINTS, ShardTable.REGISTERS)) {
                 for (List<RowCopy> copies = rows.next(); !copies.isEmpty(); copies = rows.next()) {
                     if (copies.getFirst().cursor().table() == ShardTable.HINTS) {
@@ -242,7 +246,10 @@ public final class BackupReader {
         return key.bucket().equals(Catalog.BUCKET);
     }
 
-    /** Null for a partition's own cell, which precedes the cells of its keys and is noted. */
+    /**
+     * Returns the row's key. If the row holds a partition's state, which precedes that partition's
+     * registers, remembers the state and returns null.
+     */
     private @Nullable Key registerKey(List<RowCopy> copies) throws IOException, MalformedException {
         if (keyOf(copies).remaining() > Short.BYTES) {
             return KeyCodec.decodeRecordKey(keyOf(copies));
@@ -289,7 +296,7 @@ public final class BackupReader {
         return newest == null ? null : newest.state();
     }
 
-    /** Null if it is corrupt. */
+    /** Returns null if the row is corrupt. */
     private static byte @Nullable [] decodePayload(RowCopy copy) throws IOException {
         try {
             return RegisterRowCodec.decode(ByteBuffer.wrap(copy.cursor().value()));

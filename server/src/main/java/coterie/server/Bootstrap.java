@@ -38,12 +38,11 @@ import org.slf4j.LoggerFactory;
  * Decides at start-up whether a node resumes from its data directory, bootstraps a cluster or joins
  * one, and holds the resulting initial state.
  *
- * @param clusterId the cluster to which the node belongs
- * @param metadataLog its state of the metadata log, already saved in the data directory
- * @param partitioner the cluster's partitioner
- * @param isFirstStart whether the data directory belonged to no node before this start
+ * @param metadataLog the node's state of the metadata log, already saved in the data directory
+ * @param isFirstStart whether this start created the node's metadata log instead of resuming from
+ *     it
  * @param isBootstrapping whether the node bootstraps a cluster now, or began to earlier and has not
- *     yet met the other initial members
+ *     yet connected to the other initial members
  */
 record Bootstrap(
         ClusterId clusterId,
@@ -53,13 +52,14 @@ record Bootstrap(
         boolean isBootstrapping) {
 
     /*
-     * The agreement is written before the directory is made a node's. So a node that dies in between
-     * finds a directory that is nobody's, and begins again: it founds, or asks again and is told again.
+     * The metadata log is written before the directory is labelled with the node's id. A node that
+     * crashes in between finds an unlabelled directory, and repeats the bootstrap or the join
+     * request.
      */
 
     private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
 
-    /** Finds it out, which may take long where the node joins. */
+    /** Blocks, possibly for minutes, if the node has to join a cluster. */
     static Bootstrap of(
             NodeIdentity identity,
             Settings settings,
@@ -97,8 +97,9 @@ record Bootstrap(
     }
 
     /**
-     * It keeps its identity, whatever it is told. A list of founders that has come to name others
-     * is passed over; one that names none of its members belongs to another cluster.
+     * Resumes with the stored identity. A {@code --cluster} list that differs from the current
+     * members only causes a warning, unless it names no current or former peer: then it describes
+     * another cluster.
      */
     private static Bootstrap resume(
             NodeIdentity identity,
@@ -132,7 +133,8 @@ record Bootstrap(
         if (listedMembers.isEmpty() || listedMembers.equals(members)) {
             return resumed;
         }
-        // A restored directory knows no founders, and its node may have been the only one.
+        // A restored directory has no list of initial members, and this node may have been the only
+        // one.
         Set<NodeId> initialMembers =
                 storedLog.initialMembers().isEmpty()
                         ? Set.of(identity.id())
@@ -149,8 +151,9 @@ record Bootstrap(
     }
 
     /**
-     * Whoever was started again before any other founder has spoken to it. A directory of a version
-     * that kept no lives may be a member's.
+     * Whether the node was restarted before any other initial member contacted it. False without a
+     * run history, because the directory may belong to an established member that ran an older
+     * version.
      */
     private static boolean hasNeverConnectedToPeers(
             MetadataLogFile.Content storedLog, RunHistory runHistory) {
@@ -175,8 +178,8 @@ record Bootstrap(
     }
 
     /**
-     * Whoever is the only member has nobody to tell it what it has forgotten, so it looks whether
-     * its files contradict each other. A copy of the whole directory never does.
+     * A cluster's only member has no peer that could detect lost state, so it checks whether its
+     * own files contradict each other. This cannot detect an old copy of the entire directory.
      */
     private static void requireConsistentDirectory(
             NodeIdentity identity, LockedDirectory directory, Membership membership)

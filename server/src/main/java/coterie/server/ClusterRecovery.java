@@ -50,11 +50,11 @@ public final class ClusterRecovery implements AutoCloseable {
     }
 
     /**
-     * Reads what the nodes know.
+     * Reads the metadata logs of the surviving nodes.
      *
-     * @param directories data directories
-     * @param files to which others were exported
-     * @throws StartException naming the first that cannot be used, and why
+     * @param directories data directories on this machine
+     * @param files the exported logs of other nodes
+     * @throws StartException for the first directory or file that cannot be used
      */
     public static ClusterRecovery open(
             List<Path> directories, List<Path> files, RandomGenerator random)
@@ -160,24 +160,25 @@ public final class ClusterRecovery implements AutoCloseable {
         }
     }
 
-    /** The nodes, in the order of their names. */
+    /** Returns the surviving nodes, sorted by id. */
     public List<Survivor> survivors() {
         return nodeStates.values().stream().map(NodeState::survivor).toList();
     }
 
     /**
-     * What would be done.
+     * Plans the recovery without changing anything.
      *
-     * @throws StartException where nothing is to be recovered, or these survivors don't go together
+     * @throws StartException if no recovery is needed, or the survivors are not members of the same
+     *     cluster
      */
     public RecoveryPlan plan() throws StartException {
         return RecoveryPlan.of(survivors());
     }
 
     /**
-     * Begins the new generation in all directories. What they knew before is kept beside.
+     * Starts the new generation in all directories, and keeps a copy of the previous log in each.
      *
-     * @throws StartException where a directory cannot be written; to begin again does no harm then
+     * @throws StartException if a directory cannot be written; it is safe to retry
      */
     public void execute(RecoveryPlan plan) throws StartException {
         SortedMap<NodeId, LogState> oldLogs = new TreeMap<>();
@@ -203,9 +204,9 @@ public final class ClusterRecovery implements AutoCloseable {
     }
 
     /**
-     * Writes what the only node given knows to a file, to be taken to another machine.
+     * Exports the log of the single opened node, for a recovery on another machine.
      *
-     * @throws StartException where it cannot be written
+     * @throws StartException if the file cannot be written
      */
     public void export(Path path) throws StartException {
         if (nodeStates.size() != 1) {
@@ -228,7 +229,7 @@ public final class ClusterRecovery implements AutoCloseable {
         }
     }
 
-    /** Lets the directories go. */
+    /** Releases the directory locks. */
     @Override
     public void close() {
         for (LockedDirectory locked : lockedDirectories) {

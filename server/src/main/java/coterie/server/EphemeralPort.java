@@ -14,7 +14,7 @@ final class EphemeralPort {
 
     private EphemeralPort() {}
 
-    /** The same identity with a port that is free. */
+    /** Returns the identity with HTTP port 0 replaced by a free port. */
     static NodeIdentity assign(NodeIdentity identity) throws StartException {
         HostPort http = identity.http();
         if (http.port() != 0) {

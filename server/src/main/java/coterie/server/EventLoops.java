@@ -10,14 +10,14 @@ import io.vertx.core.internal.VertxInternal;
 final class EventLoops {
 
     static {
-        // Vert.x's own resolver reads /etc/hosts once, and knows nothing of nsswitch.conf. The
-        // system's sees names that come later, or change.
+        // Vert.x's resolver reads /etc/hosts only once and ignores nsswitch.conf. The system
+        // resolver also sees names that are added or changed later.
         System.setProperty("vertx.disableDnsResolver", "true");
     }
 
     private EventLoops() {}
 
-    /** A Vert.x of so many event loops, and little else: no file cache, few workers. */
+    /** Creates a minimal instance, without a file cache and with few worker threads. */
     static Vertx vertx(int loops) {
         VertxOptions options =
                 new VertxOptions()

@@ -24,8 +24,8 @@ final class FileStateStore implements StateStore {
     private volatile boolean abandoned;
 
     /**
-     * @param description it holds, for operators
-     * @param mailbox where it is told that a state is durable
+     * @param description names the file's content in log messages
+     * @param mailbox runs the callback once a state is durable
      */
     FileStateStore(DurableFile file, String description, Mailbox mailbox) {
         this.file = file;
@@ -49,8 +49,8 @@ final class FileStateStore implements StateStore {
     }
 
     /**
-     * A disk that is full, or fails for a while, is tried again until it has recovered. That is
-     * said once: it may be the log that fills the disk.
+     * Retries until a full or failing disk recovers. Warns only once, because log output may be
+     * what fills the disk.
      */
     private void write(Write precedingWrite, byte[] state, Runnable onDurable) {
         boolean hasFailed = false;
@@ -84,7 +84,7 @@ final class FileStateStore implements StateStore {
         return !abandoned;
     }
 
-    /** Nothing is written any more once this has returned. */
+    /** Guarantees that nothing is written after this method returns. */
     synchronized void abandon() {
         abandoned = true;
     }

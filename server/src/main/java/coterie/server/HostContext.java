@@ -22,14 +22,11 @@ public record HostContext(
         Consumer<RemovalNotice> onRemoval,
         TransportInterceptor interceptor) {
 
-    /**
-     * The more gathers, the more writes share a page of LMDB, and the longer a start after a crash
-     * takes.
-     */
+    /** A larger memtable lets more writes share an LMDB page, but makes crash recovery slower. */
     private static final long DEFAULT_MEMTABLE_BYTES =
             Math.clamp(Runtime.getRuntime().maxMemory() / 8, 64L << 20, 256L << 20);
 
-    /** One to whom it makes no difference whether the node is a member. */
+    /** Creates a context that ignores the node's removal from the cluster. */
     public HostContext(int cores, String version, Consumer<Throwable> onFatalError) {
         this(
                 cores,
@@ -40,18 +37,17 @@ public record HostContext(
                 TransportInterceptor.NONE);
     }
 
-    /** The same, but for who is told that the node is a member no more. */
+    /** Returns a copy with another removal listener. */
     public HostContext with(Consumer<RemovalNotice> replacement) {
         return new HostContext(
                 cores, memtableBytes, version, onFatalError, replacement, interceptor);
     }
 
-    /** The same with other wires. */
     public HostContext with(TransportInterceptor replacement) {
         return new HostContext(cores, memtableBytes, version, onFatalError, onRemoval, replacement);
     }
 
-    /** What each of so many nodes gets that share the process. */
+    /** Returns one node's share of the cores and memory, when several nodes run in this process. */
     HostContext perNodeShare(int nodeCount) {
         int coresPerNode = Math.max(1, cores / nodeCount);
         return new HostContext(

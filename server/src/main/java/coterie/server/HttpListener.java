@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class HttpListener {
 
-    /** How long requests that have begun may take to be answered once the node stops. */
+    /** How long in-flight requests may take to complete during shutdown. */
     static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
-    /** How long their clients may then take to receive the answers. */
+    /** How much longer clients may take to receive the responses. */
     private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(60);
 
     private final HttpEdge api;
@@ -44,7 +44,7 @@ final class HttpListener {
         this.api = api;
     }
 
-    /** Binds the port on the first loops, and tells which it is. */
+    /** Binds the port on the first {@code count} event loops, and returns the port number. */
     Future<Integer> listen(HostPort address, List<ShardLoop> loops, int count) {
         return NameLookup.SYSTEM
                 .resolve(address, loops.getFirst().context())
@@ -96,7 +96,7 @@ final class HttpListener {
         }
     }
 
-    /** Waits until what has begun is answered, and the answers have left. */
+    /** Waits until in-flight requests have completed and their responses have been sent. */
     void drain() throws InterruptedException {
         awaitZero(api::requestsInFlight, RESPONSE_TIMEOUT);
         awaitZero(api::unsentResponses, DELIVERY_TIMEOUT);
@@ -110,7 +110,10 @@ final class HttpListener {
         }
     }
 
-    /** Closes the port and each connection once its request is answered, or after the time. */
+    /**
+     * Closes the port, and closes each connection when its request completes or the timeout
+     * expires.
+     */
     Future<Void> shutdown(Duration timeout) {
         synchronized (servers) {
             return Future.join(servers.stream().map(server -> server.shutdown(timeout)).toList())
@@ -118,7 +121,7 @@ final class HttpListener {
         }
     }
 
-    /** Ends as a dying process would: clients see their connections reset. */
+    /** Resets all client connections, as a process crash would. */
     void abort() {
         for (HttpConnection connection : connections) {
             if (connection instanceof ConnectionBase base) {
@@ -131,7 +134,7 @@ final class HttpListener {
         try {
             channel.config().setOption(ChannelOption.SO_LINGER, 0);
         } catch (ChannelException _) {
-            return; // it is closed already
+            return; // already closed
         }
         var _ = channel.close();
     }

@@ -30,13 +30,16 @@ import org.slf4j.LoggerFactory;
  */
 final class JoinClient {
 
-    /** How long it asks again while another change is in progress, or no majority is there. */
+    /**
+     * How long to retry while another ring change is in progress or no majority of voters is
+     * reachable.
+     */
     static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(JoinClient.class);
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
-    /** Longer than a member takes for an answer. */
+    /** Exceeds the longest time that a member takes to respond. */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(40);
 
     private final HostPort memberAddress;
@@ -51,10 +54,10 @@ final class JoinClient {
     }
 
     /**
-     * Asks until there is an answer that counts.
+     * Blocks until the cluster has accepted this node.
      *
-     * @param clusterId the one that the directory belongs to, or null
-     * @throws StartException where this node is not to become a member
+     * @param clusterId the cluster that the data directory belongs to, or null
+     * @throws StartException if the node cannot join
      */
     static JoinResponse.Joined join(
             NodeIdentity identity,
@@ -62,7 +65,7 @@ final class JoinClient {
             @Nullable ClusterId clusterId,
             PeerAuthenticator authenticator)
             throws StartException {
-        // Once it is a member the others rely on it, so it should be able to start.
+        // Check the ports first: once the node is a member, the cluster relies on it to start.
         requireFreePort(identity.peer(), "listen for peers");
         requireFreePort(identity.http(), "listen for clients");
         JoinRequest request = request(identity, join, clusterId);

@@ -14,9 +14,9 @@ final class LifecycleSteps {
     private LifecycleSteps() {}
 
     /**
-     * What a step of the start comes to.
+     * Returns the result of a start-up step.
      *
-     * @param failureMessage said of it where it fails
+     * @param failureMessage the prefix of the exception's message if the step fails
      */
     static <T> T await(Future<T> step, String failureMessage) throws StartException {
         try {
@@ -35,7 +35,7 @@ final class LifecycleSteps {
         }
     }
 
-    /** Waits for a step of the stop, which goes on whether or not it succeeds. */
+    /** Waits for a shutdown step. Failures are only logged, so that shutdown continues. */
     static void awaitQuietly(Future<?> step) {
         try {
             step.toCompletionStage()

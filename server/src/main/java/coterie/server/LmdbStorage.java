@@ -30,9 +30,9 @@ final class LmdbStorage implements Storage {
     }
 
     /**
-     * Has nobody else use the node's directory.
+     * Locks the node's data directory.
      *
-     * @throws StartException where another process has it, or it cannot be used
+     * @throws StartException if another process holds the lock, or the directory is unusable
      */
     static LockedDirectory lock(NodeIdentity identity) throws StartException {
         try {
@@ -43,9 +43,9 @@ final class LmdbStorage implements Storage {
     }
 
     /**
-     * Opens a node's directory. If this returns, the directory is not the claim's any more.
+     * Opens the data directory. On success, the returned storage owns the lock.
      *
-     * @throws StartException where it belongs elsewhere, or cannot be used
+     * @throws StartException if the directory belongs to another node or cluster, or is unusable
      */
     static LmdbStorage open(
             LockedDirectory locked,
@@ -75,7 +75,7 @@ final class LmdbStorage implements Storage {
         }
     }
 
-    /** Lets a directory go that was not opened. */
+    /** Releases the lock of a directory that was not opened. */
     static void unlock(LockedDirectory locked) {
         try {
             locked.close();

@@ -35,7 +35,7 @@ public final class LocalCluster {
     private static final int MAX_PORT_ATTEMPTS = 200;
     private static final int LAST_PORT = 65_535;
 
-    /** Between these the clients' ports are chosen where nobody says which. */
+    /** The range from which client ports are chosen if none is configured. */
     private static final int MIN_RANDOM_PORT = 10_000;
 
     private static final int MAX_RANDOM_PORT = 30_000;
@@ -46,13 +46,13 @@ public final class LocalCluster {
     private final Map<NodeId, Server> running = new TreeMap<>();
 
     /**
-     * A cluster that has not started.
+     * Creates the cluster without starting it.
      *
-     * @param nodes how many, at least 1
-     * @param httpPort of the first node; the others follow. 0 takes some that are free
-     * @param data with a directory for each node
-     * @param host its cores and memory are shared among the nodes
-     * @throws StartException where no free ports for peers are found
+     * @param nodes the number of nodes, at least 1
+     * @param httpPort the first of the nodes' consecutive client ports, or 0 to choose free ones
+     * @param data the parent of the nodes' data directories
+     * @param host provides the cores and memory that the nodes share
+     * @throws StartException if there are not enough free ports
      */
     public LocalCluster(int nodes, int httpPort, Path data, Settings settings, HostContext host)
             throws StartException {
@@ -84,9 +84,8 @@ public final class LocalCluster {
     }
 
     /**
-     * Ports that nobody listens on. They are looked for beside the clients' ports, away from those
-     * that the system gives to outgoing connections: one of these could take a port before its node
-     * does, or while its node is down.
+     * Searches near the client ports to avoid the ephemeral range, in which an outgoing connection
+     * could take a node's port before the node starts or while it is down.
      */
     private static List<Integer> freePeerPorts(int count, int httpPort) throws StartException {
         List<Integer> ports = new ArrayList<>();
@@ -114,7 +113,7 @@ public final class LocalCluster {
         return ports;
     }
 
-    /** The first of so many ports in a row that nobody listens on. */
+    /** Returns the first of {@code count} consecutive free ports. */
     private static int findFreePortRange(int count) throws StartException {
         SplittableRandom random = new SplittableRandom();
         for (int i = 0; i < MAX_PORT_ATTEMPTS; i++) {
@@ -134,7 +133,7 @@ public final class LocalCluster {
         }
     }
 
-    /** Starts all nodes at once, and waits until each serves. */
+    /** Starts all nodes in parallel, and waits until they are ready. */
     public void start() throws StartException, InterruptedException {
         try {
             inParallel(identities.values(), identity -> start(identity));
@@ -159,7 +158,7 @@ public final class LocalCluster {
         return server;
     }
 
-    /** A node that is a member no more stops by itself. */
+    /** Called when a node is no longer a member. */
     private void stopInBackground(NodeId id) {
         Thread.ofVirtual()
                 .start(() -> {
@@ -211,26 +210,25 @@ public final class LocalCluster {
         }
     }
 
-    /** The nodes' names. */
     public List<NodeId> nodes() {
         return List.copyOf(identities.keySet());
     }
 
-    /** Where clients find the nodes, in the order of their names. */
+    /** Returns the nodes' client URLs, sorted by node id. */
     public List<String> urls() {
         return identities.values().stream()
                 .map(identity -> settings.security().scheme() + "://" + identity.http())
                 .toList();
     }
 
-    /** The node, or null where it does not run. */
+    /** Returns the node's server, or null if it is not running. */
     public @Nullable Server runningServer(NodeId id) {
         synchronized (running) {
             return running.get(id);
         }
     }
 
-    /** Ends a running node as {@code kill -9} would. */
+    /** Terminates a running node as {@code kill -9} would. */
     public void kill(NodeId id) {
         Server server;
         synchronized (running) {
@@ -241,7 +239,7 @@ public final class LocalCluster {
         }
     }
 
-    /** Starts a node that does not run, and waits until it serves. */
+    /** Starts a stopped node, and waits until it is ready. */
     public void start(NodeId id) throws StartException, InterruptedException {
         NodeIdentity identity = identities.get(id);
         if (identity != null && runningServer(id) == null) {
@@ -249,7 +247,7 @@ public final class LocalCluster {
         }
     }
 
-    /** Stops all nodes in order. */
+    /** Stops all nodes gracefully. */
     public void stop() throws InterruptedException {
         try {
             List<Server> servers;

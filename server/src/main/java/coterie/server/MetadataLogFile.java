@@ -43,8 +43,8 @@ final class MetadataLogFile implements StateStore {
     }
 
     /**
-     * @param content what the file holds
-     * @param mailbox where it is told that a state is durable
+     * @param content the file's current content
+     * @param mailbox runs the callback once a state is durable
      */
     MetadataLogFile(DurableFile file, Content content, Mailbox mailbox) {
         this.store = new FileStateStore(file, "the cluster metadata file", mailbox);
@@ -52,9 +52,9 @@ final class MetadataLogFile implements StateStore {
     }
 
     /**
-     * What the file holds, or null where there is none, or it is damaged.
+     * Returns null if the file is missing or corrupt.
      *
-     * @throws StartException where the file cannot be read, or is of a newer version
+     * @throws StartException if the file cannot be read, or has a newer format
      */
     static @Nullable Content read(DurableFile file) throws StartException {
         try {
@@ -78,10 +78,10 @@ final class MetadataLogFile implements StateStore {
     }
 
     /**
-     * Has the file hold this, whatever it held.
+     * Overwrites the file.
      *
-     * @param initialContent of a node that has taken no part yet, with a new incarnation
-     * @throws StartException where the file cannot be written
+     * @param initialContent a state with a new incarnation (voter identity) that has not voted yet
+     * @throws StartException if the file cannot be written
      */
     static void initialize(DurableFile file, Content initialContent) throws StartException {
         try {
@@ -97,7 +97,6 @@ final class MetadataLogFile implements StateStore {
                 e);
     }
 
-    /** The bytes that say this. */
     static byte[] encode(Content content) {
         return encode(content.initialMembers(), DurableStateCodec.encode(content.state()));
     }
@@ -114,7 +113,6 @@ final class MetadataLogFile implements StateStore {
         return out.toBytes();
     }
 
-    /** What these bytes say. */
     static Content decode(byte[] bytes) throws MalformedException {
         Input in = new Input(bytes);
         int format = in.u8();
@@ -133,8 +131,8 @@ final class MetadataLogFile implements StateStore {
     }
 
     /**
-     * Where the disk is full, or fails for a while, the node has no say in the agreement until it
-     * has recovered; values are served meanwhile.
+     * While the disk is full or failing, the node cannot vote in the metadata log, but still serves
+     * keys.
      */
     @Override
     public void save(byte[] state, Runnable onDurable) {
@@ -146,7 +144,7 @@ final class MetadataLogFile implements StateStore {
         store.saveAfter(precedingWrite, encode(content.initialMembers(), state), onDurable);
     }
 
-    /** Nothing is written any more once this has returned. */
+    /** Guarantees that nothing is written after this method returns. */
     void abandon() {
         store.abandon();
     }

@@ -49,7 +49,10 @@ final class MetadataLogService implements MetadataLogListener {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetadataLogService.class);
 
-    /** How long whoever has left is let in: longer than it takes to end its requests. */
+    /**
+     * How long a member that has left may stay connected. Exceeds the time it needs to finish its
+     * requests.
+     */
     private static final Duration DEPARTURE_GRACE_PERIOD =
             HttpListener.RESPONSE_TIMEOUT.plusSeconds(5);
 
@@ -81,7 +84,7 @@ final class MetadataLogService implements MetadataLogListener {
         this.self = identity.id();
         this.ownAddress = ownAddress;
         this.transport = transport;
-        // All of them are there from the start, so that an alert sees the first of its kind.
+        // Register all counters in advance, so that an alert detects the first increment.
         for (Enum<?> event : PaxosLog.EVENTS) {
             events.put(
                     event,
@@ -105,15 +108,16 @@ final class MetadataLogService implements MetadataLogListener {
         try {
             updateDirectoryFormat(currentMetadata());
         } catch (IOException e) {
-            // The other members reject an older version in any case, and each save tries again.
+            // Not fatal: peers reject an older version anyway, and each save retries the update.
             LOG.warn("the data directory's label cannot be updated yet: {}", FileProblem.reason(e));
         }
         onMetadataChanged(currentMetadata());
     }
 
     /**
-     * The node acts on new metadata only once it is saved. Writing the label as part of the save
-     * thus locks older versions out before anything is stored that they would drop.
+     * Raises the data directory's format before saving the log. The node acts on new metadata only
+     * after the save, so older versions reject the directory before it contains any data that they
+     * would discard.
      */
     private void save(byte[] log, Runnable onDurable) {
         ClusterMetadata metadata = decode(metadataLog.snapshot());
@@ -128,12 +132,15 @@ final class MetadataLogService implements MetadataLogListener {
         }
     }
 
-    /** Makes versions that cannot read this state reject the data directory. It may sync. */
+    /**
+     * Raises the data directory's format, so that versions that cannot read this metadata reject
+     * the directory. May block on a disk sync.
+     */
     private void updateDirectoryFormat(ClusterMetadata metadata) throws IOException {
         storage.raiseFormat(metadata.version().directoryFormat());
     }
 
-    /** Gives all that is agreed on, on the first loop. */
+    /** Passes a snapshot of the metadata log to the listener, on the first event loop. */
     void readSnapshot(Consumer<Snapshot> listener) {
         loop.mailbox().post(() -> listener.accept(metadataLog.snapshot()));
     }
@@ -142,7 +149,10 @@ final class MetadataLogService implements MetadataLogListener {
         return metadataLog;
     }
 
-    /** Has the copies of strong keys and this node's disk agreed on. Before the start. */
+    /**
+     * Creates the registry that records this node's disk and the replica count of strong keys in
+     * the metadata log. Must be called before the node starts.
+     */
     DiskRegistry diskRegistry(int replicaCount) {
         return new DiskRegistration(
                 self,
@@ -152,16 +162,18 @@ final class MetadataLogService implements MetadataLogListener {
                 () -> allSupport(ClusterVersion.V0_2, List.of()));
     }
 
-    /** What is agreed on, as far as this node knows. */
+    /** Returns the latest cluster metadata known to this node. */
     ClusterMetadata currentMetadata() {
         ClusterMetadata metadata = metadataLog.state();
         if (metadata == null) {
-            throw new IllegalStateException("every node knows with what it began");
+            throw new IllegalStateException("the metadata log has no initial cluster metadata");
         }
         return metadata;
     }
 
-    /** Begins to see to its own addresses, and a founder to its zone. */
+    /**
+     * Starts proposing this node's addresses, a cluster id and, for an initial member, its zone.
+     */
     void start() {
         StartupProposals proposals = new StartupProposals(self, metadataLog, loop.environment());
         ClusterId id = new ClusterId(HexFormat.of().toHexDigits(new SecureRandom().nextLong()));
@@ -185,9 +197,9 @@ final class MetadataLogService implements MetadataLogListener {
     }
 
     /**
-     * Whoever has left in order is still spoken with for a while: it is to hear that it may go, and
-     * to end the requests that it has begun. A standby leaves in a single step; if it is there, it
-     * is not known whether it left or was removed, and is of no account.
+     * A member that left gracefully stays connected for a while, to learn that it may stop and to
+     * finish its requests. A standby leaves in a single step, which looks the same as a removal, so
+     * any connected standby gets this grace period.
      */
     private void updateTransportMembers(ClusterMetadata metadata) {
         Set<NodeId> formerMembers = new TreeSet<>(metadata.membership().formerMembers());

@@ -35,7 +35,8 @@ record NodeBackups(
 
     @Override
     public void backUp(Target target) throws IOException {
-        // All that the manifest claims is looked up before the image, which can only hold more.
+        // Collect the manifest's values first, so that the snapshot is at least as recent as the
+        // manifest says.
         long nowMillis = System.currentTimeMillis();
         RepairStatus.RepairState repairSummary = await(repair::collectRepairState);
         String ring = ringFingerprint(cluster.metadata());
@@ -87,7 +88,10 @@ record NodeBackups(
         return purgeWatermark.horizon(cluster.metadata(), ringFingerprint(cluster.metadata()));
     }
 
-    /** The epoch would not do: it goes on whenever a disk is replaced, too. */
+    /**
+     * Returns a hash of the replica placement, or an empty string during a ring change. The epoch
+     * is unsuitable, because it also advances when a disk is replaced.
+     */
     private String ringFingerprint(ClusterMetadata metadata) {
         if (metadata.membership().pendingChange() != null
                 || metadata.membership().pendingDrops().containsKey(cluster.self())) {

@@ -57,7 +57,6 @@ final class NodeMetrics implements EventListener {
         }
     }
 
-    /** Shows what the transport counts. */
     static void registerTransport(PeerTransport transport, MeterRegistry registry) {
         Meters meters = new Meters(registry);
         meters.counter(
@@ -126,9 +125,9 @@ final class NodeMetrics implements EventListener {
     }
 
     /**
-     * Shows how the process is.
+     * Registers the JVM and process metrics.
      *
-     * @return to be closed with the node, since the process keeps whoever listens to its collector
+     * @return must be closed with the node, because the JVM retains garbage collection listeners
      */
     static JvmGcMetrics registerJvm(MeterRegistry registry) {
         JvmGcMetrics gcMetrics = new JvmGcMetrics();

@@ -65,7 +65,7 @@ final class NodeSecurity {
                 () -> certificates == null ? 0 : certificates.current().expiry().getEpochSecond());
     }
 
-    /** From now on renewed certificates are taken up, until Vert.x is closed. */
+    /** Periodically reloads renewed certificates until Vert.x is closed. */
     void start(Vertx vertx, HttpListener http, ClusterMetadata metadata) {
         if (isExposedWithoutRootToken && metadata.credentials().isEmpty()) {
             LOG.warn(

@@ -17,18 +17,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a starting node may accept requests. It waits until every reachable member has
- * admitted the node, the node is verified to lack no earlier writes, and it can serve strict
- * requests.
+ * accepted the node's connection, the peers have confirmed that the node has all its earlier
+ * writes, and the node can serve strict-quorum requests.
  *
- * <p>Each wait has a {@linkplain StartupProgress timeout}, because an isolated node serves what it
- * can. However, a node never serves if it is rejected as a non-member or as the second process of a
- * member.
+ * <p>Each wait has a {@linkplain StartupProgress timeout}, so that an isolated node still serves
+ * the requests that it can. However, a node never serves if it is rejected as a non-member or as
+ * the second process of a member.
  */
 final class Readiness {
 
     /**
-     * How long others may take it for a second process of its name: longer than they take to notice
-     * that the machine of the first one is gone.
+     * How long peers may reject this node as a duplicate process before it gives up. Exceeds the
+     * time they need to notice that the previous process's machine has failed.
      */
     static final Duration DUPLICATE_TIMEOUT = Duration.ofSeconds(15);
 
@@ -41,7 +41,7 @@ final class Readiness {
     private final boolean isBootstrapping;
 
     /**
-     * @param isBootstrapping whether the node founds a cluster with this start
+     * @param isBootstrapping whether this start bootstraps a cluster
      */
     Readiness(
             Node node,
@@ -57,10 +57,10 @@ final class Readiness {
     }
 
     /**
-     * Waits until the node may take requests, and lets them in.
+     * Waits until the node may accept requests, and opens the gate.
      *
      * @param runningMembers members that are known to be running
-     * @return whether it does; it does not where it turned out to be no member
+     * @return false if the node turned out not to be a member
      */
     boolean await(Set<NodeId> runningMembers) throws InterruptedException {
         long startedNanos = System.nanoTime();
@@ -85,8 +85,8 @@ final class Readiness {
     }
 
     /**
-     * A peer whose rejection counts for all, or null. What other reasons say may be true of the
-     * peer as well as of this node, so they count only where nobody lets this node in.
+     * Returns a peer whose rejection blocks start-up, or null. A rejection that could be the peer's
+     * own fault blocks it only if no other peer has admitted this node.
      */
     private @Nullable PeerStatus findRejectingPeer(List<PeerStatus> peers) {
         boolean isAdmitted = peers.stream().anyMatch(PeerStatus::connected);
@@ -96,7 +96,8 @@ final class Readiness {
                         case FORMER_MEMBER, DUPLICATE_PROCESS -> true;
                         case UNKNOWN_NODE, OTHER_INITIAL_MEMBERS, INCOMPATIBLE_VERSION ->
                                 !isAdmitted;
-                        // A member goes on alone where its peers' addresses were given to others.
+                        // An established member starts alone if its peers' addresses now belong to
+                        // unrelated nodes.
                         case OTHER_CLUSTER, UNTRUSTED -> !isAdmitted && isBootstrapping;
                         case null, default -> false;
                     };
@@ -126,9 +127,13 @@ final class Readiness {
         return peer.connectionAttempted() ? ConnectionState.ABSENT : ConnectionState.UNTRIED;
     }
 
-    /** True also while the upgrade cannot become final, because waiting would not help then. */
+    /**
+     * Whether every feature that all members support is enabled on this node. It does not wait for
+     * an upgrade that cannot be finalized yet.
+     */
     private boolean areSupportedFeaturesEnabled() {
-        // A lease can bring the cluster time before this node has learned of the upgrade.
+        // Both conditions are checked, because the cluster time can arrive with a ring lease before
+        // this node has learned of the upgrade.
         boolean isUpgradePending =
                 Arrays.stream(ClusterVersion.values())
                         .anyMatch(version ->

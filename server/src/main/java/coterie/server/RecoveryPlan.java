@@ -15,8 +15,7 @@ import java.util.TreeSet;
 /**
  * The plan for recovering the metadata log from a set of surviving nodes.
  *
- * @param clusterId the cluster to recover
- * @param logSource the survivor whose log is used
+ * @param logSource the survivor with the most recent log, which the recovery uses
  * @param voters the new voters: nodes whose data directories are on this machine
  * @param absentMembers the members whose state was not provided; metadata that only they have is
  *     lost
@@ -30,12 +29,12 @@ public record RecoveryPlan(
         Epoch epoch) {
 
     /**
-     * How far the ring's epoch goes ahead: further than those who were given up can have come
-     * without the survivors, so that what they served by is of no account from then on.
+     * Larger than any number of epochs by which the lost nodes can have advanced without the
+     * survivors, so that the recovered ring supersedes theirs.
      */
     static final long EPOCH_INCREMENT = 1_000_000;
 
-    /** More voters would make no difference worth their messages. */
+    /** More voters would add messages for little extra fault tolerance. */
     private static final int MAX_VOTERS = 5;
 
     public RecoveryPlan {
@@ -43,10 +42,10 @@ public record RecoveryPlan(
     }
 
     /**
-     * Makes the plan.
+     * Creates the plan.
      *
-     * @throws StartException in words for an operator, where there is nothing to recover, or these
-     *     survivors don't go together
+     * @throws StartException with a message for the operator, if no recovery is needed or the
+     *     survivors are not members of the same cluster
      */
     static RecoveryPlan of(List<Survivor> survivors) throws StartException {
         Survivor logSource = survivorWithLatestLog(survivors);
@@ -103,7 +102,10 @@ public record RecoveryPlan(
         }
     }
 
-    /** A majority of the voters needs no recovery, and would be split from the rest by one. */
+    /**
+     * If a majority of the voters survives, no recovery is needed, and running one would only split
+     * these nodes from the others.
+     */
     private static void rejectIfMajoritySurvives(List<Survivor> survivors, Survivor logSource)
             throws StartException {
         StoredLogSummary log = logSource.log();
@@ -125,13 +127,16 @@ public record RecoveryPlan(
         }
     }
 
-    /** An odd number bears as many failures as the even one above it; two keep each other's log. */
+    /**
+     * Uses three of four nodes, because four voters tolerate no more failures than three. With two
+     * nodes, both become voters, so that the log has a second copy.
+     */
     private static List<NodeId> chooseVoters(List<NodeId> localNodes) {
         int count = Math.min(MAX_VOTERS, localNodes.size());
         return localNodes.stream().sorted().limit(count == 4 ? 3 : count).toList();
     }
 
-    /** The generation that ends. */
+    /** Returns the generation of the metadata log that the recovery replaces. */
     public Generation generation() {
         return logSource.log().generation();
     }

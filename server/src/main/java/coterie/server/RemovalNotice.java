@@ -3,21 +3,23 @@ package coterie.server;
 /**
  * A notice that this node is no longer a member of its cluster and must stop.
  *
- * @param message the message for the operator
+ * @param message the explanation for the operator
  */
 public record RemovalNotice(Kind kind, String message) {
 
     /** The reason why the node is no longer a member. */
     public enum Kind {
-        /** It has left, or was replaced while alive, and its data are handed over. */
+        /** The node left, or was replaced while running, and has handed over its data. */
         LEFT_GRACEFULLY,
-        /** It was given up, or has come back after it left; what it holds can win nothing. */
+        /**
+         * The node was removed, or was restarted after it left. The cluster no longer accepts its
+         * data.
+         */
         REMOVED,
-        /** It founded a cluster that was founded before; its disk has forgotten that. */
+        /** The node lost its data directory, and bootstrapped a cluster that already exists. */
         BOOTSTRAPPED_AGAIN,
         /**
-         * Another process runs as this node, perhaps from the directory that this one's is a copy
-         * of.
+         * Another process runs with this node's id, possibly because the data directory was copied.
          */
         DUPLICATE_PROCESS
     }

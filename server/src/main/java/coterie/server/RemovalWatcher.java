@@ -26,12 +26,15 @@ import java.util.function.Consumer;
  */
 final class RemovalWatcher implements PeerListener {
 
-    /** How long a node that was given up answers why it serves no more. */
+    /** How long a removed node keeps running, to tell clients why it rejects their requests. */
     static final Duration SHUTDOWN_DELAY = Duration.ofSeconds(2);
 
     private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(1);
 
-    /** How long founders may take to let in one who has forgotten that they have founded. */
+    /**
+     * How long to wait for the initial members to admit a node that lost its data and bootstrapped
+     * again.
+     */
     private static final Duration INITIAL_MEMBERS_TIMEOUT = Duration.ofSeconds(3);
 
     private final Node node;
@@ -45,10 +48,10 @@ final class RemovalWatcher implements PeerListener {
     private boolean isReported;
 
     /**
-     * @param metadataLog that has not started
-     * @param isBootstrapping whether it founds a cluster with this start
-     * @param gate closed when there is something to say
-     * @param listener hears of it, on the first loop
+     * @param metadataLog must not have started yet
+     * @param isBootstrapping whether this start bootstraps a cluster
+     * @param gate closed when a removal is detected
+     * @param listener notified of the removal, on the first event loop
      */
     RemovalWatcher(
             Node node,
@@ -67,7 +70,7 @@ final class RemovalWatcher implements PeerListener {
         metadataLog.addMetadataListener(this::onMetadata);
     }
 
-    /** The directory may know it already. */
+    /** Checks the stored metadata, which may already record the removal. */
     void start() {
         loop.mailbox().post(() -> onMetadata(metadata));
     }
@@ -93,7 +96,7 @@ final class RemovalWatcher implements PeerListener {
                 && metadata.membership().states().get(node.self()) == MemberState.STANDBY;
     }
 
-    /** Whether this node hands over what it has, and is gone with the next epoch. */
+    /** Whether this node is handing over its data and leaves with the next epoch. */
     private boolean isLeaving(Membership membership) {
         PendingRingChange change = membership.pendingChange();
         return change != null
@@ -115,7 +118,10 @@ final class RemovalWatcher implements PeerListener {
                 });
     }
 
-    /** As long as anybody lets it in, the one that does not may be mistaken, or ahead. */
+    /**
+     * Waits while any peer is connected, because the rejecting peer may be wrong or ahead of the
+     * others.
+     */
     private void reportOnceDisconnected(String message) {
         if (transport.peers().stream().anyMatch(PeerStatus::connected)) {
             loop.environment()
@@ -129,8 +135,8 @@ final class RemovalWatcher implements PeerListener {
     }
 
     /**
-     * The other members talk to another process of this node's name. This one is the second, since
-     * it has never served.
+     * Called when peers are connected to another process with this node's id. This process is the
+     * one to stop, since it has never served requests.
      */
     void onDuplicateProcess(NodeId peer, String detail) {
         loop.mailbox()
@@ -147,9 +153,9 @@ final class RemovalWatcher implements PeerListener {
     }
 
     /**
-     * Whoever founds alone, or with others who are all gone by now, cannot be told by them that it
-     * has done so before. So where it has just begun, and meets one who has got further with its
-     * cluster, it believes that.
+     * Called when an unknown node reports a later epoch of this cluster. If no other initial member
+     * exists any more, this is the only way for a bootstrapping node to learn that the cluster
+     * already exists.
      */
     @Override
     public void onUnknownNodeWithNewerEpoch(NodeId unknownNode, Epoch epoch) {

@@ -37,7 +37,8 @@ import java.util.stream.Collectors;
 public final class Restore {
 
     /**
-     * Far above any epoch to which the cluster may have come, so that all its promises are void.
+     * Moves the epoch past any that the old cluster can have reached, so that all its Paxos
+     * promises are obsolete.
      */
     private static final long EPOCHS_SKIPPED = 1_000_000;
 
@@ -54,9 +55,9 @@ public final class Restore {
     private Restore() {}
 
     /**
-     * For a node that comes back into its running cluster.
+     * Restores a node that will rejoin its running cluster.
      *
-     * @param peerPurgeStates what each other member says now
+     * @param peerHorizons the current ring and purge times of each other member
      */
     public static void singleNode(
             BackupFile backup,
@@ -100,8 +101,9 @@ public final class Restore {
     }
 
     /**
-     * The node took part in each collection before its backup, and held each tombstone stored
-     * before it was last verified.
+     * Earlier purges are already reflected in the backup. A later purge is safe only if its
+     * tombstones predate the node's last complete anti-entropy repair, so that the backup contains
+     * them.
      */
     static boolean mayResurrectDeletes(
             BackupFile.Manifest backup, BackupSource.RestoreConstraints purgeState) {
@@ -110,11 +112,11 @@ public final class Restore {
     }
 
     /**
-     * For one node of a cluster that begins again from these backups. Its log and its id follow
-     * from them alone, so all nodes that are given the same find together, and none mixes with a
-     * node that was not restored.
+     * Restores one node of a cluster that restarts from these backups. The new metadata log and
+     * cluster id depend only on the backups, so nodes restored from the same set form one cluster
+     * and reject all other nodes.
      *
-     * @param node that starts without data if none of the backups is its own
+     * @param node starts without data if there is no backup of it
      * @return the new cluster's id
      */
     public static ClusterId wholeCluster(List<BackupFile> backups, NodeId node, Path directory)
@@ -165,7 +167,8 @@ public final class Restore {
     }
 
     /**
-     * The backup with the newest cluster metadata. Fails unless all are of one cluster and ring.
+     * Returns the backup with the newest cluster metadata. Fails unless all backups come from the
+     * same cluster and ring.
      */
     static BackupFile newestBackup(List<BackupFile> backups) throws IOException {
         SortedMap<String, BackupFile> byNode = new TreeMap<>();
@@ -193,7 +196,7 @@ public final class Restore {
         return Collections.max(byNode.values(), BY_METADATA_VERSION);
     }
 
-    /** What an operator has to know who restores a whole cluster from these. */
+    /** Returns the warnings for an operator who restores a whole cluster from these backups. */
     public static List<String> warnings(List<BackupFile> backups) {
         List<String> warnings = new ArrayList<>();
         ClusterMetadata metadata = Collections.max(backups, BY_METADATA_VERSION).metadata();
@@ -261,7 +264,10 @@ public final class Restore {
         }
     }
 
-    /** A full disk can also show as a partial write or as missing native code. */
+    /**
+     * Checks the free space, because a full disk can also show up as a partial write or a missing
+     * native library.
+     */
     private static IOException cannotWrite(Path directory, IOException e) {
         String reason = FileProblem.reason(e);
         if (directory.toFile().getUsableSpace() < NEARLY_FULL_BYTES) {

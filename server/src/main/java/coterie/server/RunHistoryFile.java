@@ -9,7 +9,10 @@ import java.io.IOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The file in which a node records its own lives (process runs) and those of other members. */
+/**
+ * The file {@code coterie.lives}, in which a node records its own process runs and those of other
+ * members, to detect a data directory that was rolled back.
+ */
 final class RunHistoryFile {
 
     private static final Logger LOG = LoggerFactory.getLogger(RunHistoryFile.class);
@@ -18,8 +21,8 @@ final class RunHistoryFile {
     private final FileStateStore store;
 
     /**
-     * @param runId a random name for the life that begins
-     * @param mailbox of the first shard
+     * @param runId a random id for this run of the process
+     * @param mailbox the first shard's mailbox
      */
     RunHistoryFile(Storage storage, long runId, Mailbox mailbox) throws StartException {
         DurableFile file = storage.runHistoryFile();
@@ -27,7 +30,10 @@ final class RunHistoryFile {
         this.rollbackInputs = new RollbackInputs(runId, read(file), storage.fileIdentity(), store);
     }
 
-    /** Who remembers nothing is told by the others, which costs a comparison of the replicas. */
+    /**
+     * Returns an empty history if the file is missing or corrupt. That is safe: peers report the
+     * earlier runs, at the cost of an anti-entropy repair.
+     */
     static RunHistory read(DurableFile file) throws StartException {
         try {
             return switch (file.read()) {

@@ -179,9 +179,9 @@ public final class Server {
     }
 
     /**
-     * Starts a node. It takes requests once {@link #awaitReady} has returned.
+     * Starts a node. It accepts requests once {@link #awaitReady} has returned.
      *
-     * @throws StartException where a port is taken, or whatever else is in the way
+     * @throws StartException if the node cannot start, for example because a port is in use
      */
     public static Server start(NodeIdentity identity, Settings settings, HostContext host)
             throws StartException {
@@ -218,7 +218,8 @@ public final class Server {
     }
 
     private void bind() throws StartException {
-        // Before any peer is heard, since one may tell that this directory is an old copy.
+        // Must precede any peer message, because a peer may report that this directory is an old
+        // copy.
         node.loadDiskId(diskRegistry);
         List<ShardLoop> loops = transport.shards();
         int httpServers = Math.min(loops.size(), EventLoops.count(vertx));
@@ -242,7 +243,10 @@ public final class Server {
         transport.setNonMemberListener(this::onJoinRequest);
     }
 
-    /** What an operator says now of where members are may be newer than what was agreed on. */
+    /**
+     * The addresses in {@code --cluster} and {@code --join} may be newer than those in the
+     * metadata.
+     */
     private void suggestPeerAddresses() {
         identity.initialMembers().forEach(transport::setAlternateAddress);
         NodeIdentity.Join join = identity.join();
@@ -255,7 +259,7 @@ public final class Server {
         }
     }
 
-    /** Whoever is rejected may be on a machine that nobody looks at, so it is said here, too. */
+    /** Rejections are logged here too, because nobody may be watching the joining node's log. */
     private void onJoinRequest(byte[] request, String remote, Consumer<byte[]> onResponse) {
         joinHandler.handle(
                 request,
@@ -314,46 +318,46 @@ public final class Server {
     }
 
     /**
-     * Waits until the node can serve, see {@link Readiness}, and takes requests from then on.
+     * Waits until the node is {@linkplain Readiness ready}, and starts accepting requests.
      *
-     * @return whether it does; it does not where it turned out to be no member
+     * @return false if the node turned out not to be a member
      */
     public boolean awaitReady() throws InterruptedException {
         return awaitReady(Set.of());
     }
 
-    /** The same, without taking any of these running members to be absent. */
+    /** Like {@link #awaitReady()}, but never treats the given running members as absent. */
     boolean awaitReady(Set<NodeId> running) throws InterruptedException {
         return readiness.await(running);
     }
 
-    /** Who the node is. */
     public NodeId id() {
         return identity.id();
     }
 
-    /** Where clients find it. */
+    /** Returns the URL for clients. */
     public String url() {
         return settings.security().scheme() + "://" + identity.http();
     }
 
-    /** What clients may ask of it, for those in the same process; none of it passes the gate. */
+    /** Gives in-process access to ordinary keys, bypassing the readiness gate. */
     public KeyValueStore store() {
         return node.ordinaryKeys();
     }
 
-    /** The same for strong keys. */
+    /** Gives in-process access to strong keys, bypassing the readiness gate. */
     public StrongKeys strongKeys() {
         return node.strongKeys();
     }
 
-    /** Whether it takes requests for values. */
+    /** Whether the node accepts reads and writes. */
     public boolean isReady() {
         return gate.isOpen();
     }
 
     /**
-     * Rejects new requests, lets those that run end, makes all durable and goes.
+     * Shuts down gracefully: rejects new requests, finishes those in flight, and makes all data
+     * durable.
      *
      * @return whether the storage was closed cleanly
      */
@@ -370,7 +374,9 @@ public final class Server {
         return clean;
     }
 
-    /** Ends as {@code kill -9} would: nothing is flushed, no connection is closed in order. */
+    /**
+     * Terminates as {@code kill -9} would, without flushing data or closing connections gracefully.
+     */
     public void kill() {
         gate.drain();
         http.abort();

@@ -104,8 +104,8 @@ final class ShardStores implements NodeStatus {
     }
 
     /**
-     * Closes every engine and lets the directory go. Returns whether all was durable within the
-     * time.
+     * Closes every engine and unlocks the directory. Returns false, and keeps the lock, on a
+     * timeout.
      */
     boolean close(Duration timeout) throws InterruptedException {
         CountDownLatch closed = new CountDownLatch(engines.size());

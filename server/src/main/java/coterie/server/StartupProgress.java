@@ -5,12 +5,14 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * What a starting node has achieved, which determines how long it waits for the rest.
+ * The progress of a starting node, which determines how long it waits before accepting requests.
  *
- * @param peers the contact with each other member
- * @param mayServeStrict whether it has a lease, or is bootstrapping and does not need one yet
- * @param hasLeaseAndFeatures whether it has a lease, and all the features that the members support
- * @param isVerified whether its peers have confirmed that it lacks no earlier writes
+ * @param peers the connection state of each other member
+ * @param mayServeStrict whether the node may serve strict-quorum requests: it has a ring lease, or
+ *     is bootstrapping and does not need one yet
+ * @param hasLeaseAndFeatures whether it has a ring lease, and has enabled every feature that all
+ *     members support
+ * @param isVerified whether its peers have confirmed that it has all its earlier writes
  */
 record StartupProgress(
         List<ConnectionState> peers,
@@ -21,7 +23,10 @@ record StartupProgress(
     private static final Duration ABSENT_PEER_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    /** Consensus takes an election and several syncs, but enough members are there to reach it. */
+    /**
+     * Applies when enough members are running for consensus, which takes an election and several
+     * syncs.
+     */
     private static final Duration CONSENSUS_TIMEOUT = Duration.ofSeconds(15);
 
     enum ConnectionState {
@@ -41,7 +46,8 @@ record StartupProgress(
             return isVerified ? Duration.ZERO : TIMEOUT;
         }
         boolean isMajority = 2 * (running + 1) > peers.size() + 1;
-        // The first decision needs all initial members. Later decisions need a majority.
+        // The first entry of the metadata log needs the votes of all initial members. Later entries
+        // need a majority.
         if (running == peers.size() || (isMajority && !mayServeStrict)) {
             return CONSENSUS_TIMEOUT;
         }

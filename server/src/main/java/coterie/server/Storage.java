@@ -11,47 +11,47 @@ import java.util.SortedSet;
 /** A node's open data directory. */
 interface Storage {
 
-    /** How many shards it has, fixed when it was made. */
+    /** The number of shards, which is fixed when the directory is created. */
     int shardCount();
 
-    /** The file for this node's part in the cluster's agreement. */
+    /** The file with this node's state of the metadata log. */
     DurableFile metadataLogFile();
 
-    /** The file for what this node remembers of its own lives and of other members'. */
+    /** The file that records the process runs of this node and of other members. */
     DurableFile runHistoryFile();
 
     /** See {@link coterie.storage.lmdb.DataDirectory#fileIdentity}. */
     long fileIdentity() throws StartException;
 
-    /** The file for where this node was found at its last start. */
+    /** The file with the address that this node advertised at its last start. */
     DurableFile addressFile();
 
     /** See {@link coterie.storage.lmdb.DataDirectory#raiseFormat}. */
     void raiseFormat(int format) throws IOException;
 
-    /** The file for when this node last forgot a deletion. */
+    /** The file with the time of this node's last tombstone purge. */
     DurableFile purgeWatermarkFile();
 
-    /** All shards as they are now. */
+    /** Takes a snapshot of all shards. */
     DirectorySnapshot snapshot() throws IOException;
 
-    /** The buckets that have records, or listed cells. */
+    /** Lists the buckets that contain strong keys, or those that contain ordinary keys. */
     SortedSet<String> buckets(boolean strongKeys) throws IOException;
 
     Compactor compactor();
 
-    /** The release that made it, from 1. */
+    /** The number of the release that created the directory, starting at 1. */
     int createdByRelease();
 
     /** Opens a shard. Its engine calls back on the mailbox. */
     StorageEngine openShard(int shard, Mailbox mailbox);
 
-    /** Lets the directory go, once each engine has been closed. */
+    /** Unlocks the directory. All engines must be closed first. */
     void unlock();
 
     /**
-     * Lets everything go as a killed process would: nothing is flushed or marked, and no engine
-     * calls back any more.
+     * Releases all resources as a killed process would: nothing is flushed, no clean shutdown is
+     * recorded, and the engines run no more callbacks.
      */
     void abandon();
 }

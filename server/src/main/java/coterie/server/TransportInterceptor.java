@@ -13,20 +13,20 @@ import coterie.storage.Mailbox;
  */
 public interface TransportInterceptor {
 
-    /** The shards speak and hear as the transport has it. */
+    /** Passes all messages through unchanged. */
     TransportInterceptor NONE = new TransportInterceptor() {};
 
     /**
-     * What a shard of the node sends through.
+     * Returns the environment through which a shard sends messages.
      *
-     * @param transport the shard's own
-     * @param mailbox of the shard, where alone the environment may be used
+     * @param transport the shard's real environment
+     * @param mailbox runs tasks on the shard's thread, the only one that may use the environment
      */
     default Environment wrapOutgoing(NodeId self, Environment transport, Mailbox mailbox) {
         return transport;
     }
 
-    /** What the node hears through. */
+    /** Returns the listener through which the node receives messages. */
     default PeerListener wrapIncoming(NodeId self, PeerListener node) {
         return node;
     }

@@ -14,9 +14,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The tables of {@code docs/configuration.md} are made here, of the settings that there are.
+ * Generates the tables of {@code docs/configuration.md} from {@link Setting}, and checks the page
+ * against them.
  *
- * <p>To renew them: {@code mvn -o -pl server -am test -Dtest=ConfigurationPageTest
+ * <p>To regenerate the page: {@code mvn -o -pl server -am test -Dtest=ConfigurationPageTest
  * -Dcoterie.renew=true}
  */
 class ConfigurationPageTest {
@@ -66,7 +67,7 @@ class ConfigurationPageTest {
     void numericSettingOutsideItsRangeIsRejected(Setting setting) {
         Range range = setting.range();
         if (range.max() == 0) {
-            return; // it is no quantity
+            return; // not a numeric setting
         }
         String defaultValue = setting.defaultValue();
         boolean isTime = defaultValue != null && defaultValue.matches("\\d+(ms|[smhd])");

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** States that a running cluster has only for a moment, in backups that are made up row by row. */
+/** Builds backups row by row, to test states that a running cluster has only briefly. */
 class BackupReaderTest {
 
     private static final PartitionId PARTITION = PartitionId.of(0);
@@ -58,7 +58,7 @@ class BackupReaderTest {
 
     @TempDir private Path directory;
 
-    @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Row(ShardTable table, byte[] key, byte[] value) {}
 
     private BackupFile backup(String node, Row... rows) throws IOException {
@@ -79,7 +79,7 @@ class BackupReaderTest {
             out.writeByte(255);
         }
         BackupFile.Manifest manifest =
-                new BackupFile.Manifest(1, "founded", node, 1, 2, "ring", 0, 0);
+                new BackupFile.Manifest(1, "bootstrap-id", node, 1, 2, "ring", 0, 0);
         return new BackupFile(file, manifest, BootstrapSnapshot.snapshot(METADATA, 3), METADATA);
     }
 

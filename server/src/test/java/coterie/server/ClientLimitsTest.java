@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients that take too much, or too long, and what the others get meanwhile. */
+/**
+ * Tests the limits on greedy and slow clients, and that other clients are still served. The gauge
+ * {@code held.bytes} counts the request and response bytes that the node is buffering.
+ */
 class ClientLimitsTest {
 
     private static final String GET = "GET /v1/kv/b/k HTTP/1.1\r\nHost: x\r\n\r\n";

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node knows of the agreement, across restarts. */
+/** Tests that a node's metadata log survives restarts. */
 @Timeout(60)
 class MetadataLogFileTest {
 
@@ -44,7 +44,7 @@ class MetadataLogFileTest {
                 DurableState.fresh(Snapshot.EMPTY, incarnation));
     }
 
-    /** What a node finds at its start, if it began so where there is nothing to find. */
+    /** Reads the file as a starting node does, and initializes it if it is missing or corrupt. */
     private MetadataLogFile.Content readOrInitialize(MetadataLogFile.Content initial)
             throws StartException {
         MetadataLogFile.Content stored = MetadataLogFile.read(file);
@@ -104,7 +104,7 @@ class MetadataLogFileTest {
         store.save(
                 DurableStateCodec.encode(first.state().with(new StateWrite.Enrolled())),
                 () -> {
-                    throw new IllegalStateException("it cannot be durable");
+                    throw new IllegalStateException("an abandoned save must not complete");
                 });
         assertThat(readOrInitialize(initialContent(2, 6))).isEqualTo(first);
     }

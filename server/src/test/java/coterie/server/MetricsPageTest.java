@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code docs/metrics.md} names each metric of a running node, and no other. */
+/** Tests that {@code docs/metrics.md} lists exactly the metrics that a running node exposes. */
 class MetricsPageTest {
 
     private static final ManualPage PAGE = ManualPage.named("metrics");
@@ -36,7 +36,7 @@ class MetricsPageTest {
 
     private static final Map<String, Metric> METRICS = new TreeMap<>();
 
-    /** A metric as a node shows it. */
+    /** A metric as a node exposes it. */
     private static final class Metric {
         private String type = "";
         private String help = "";

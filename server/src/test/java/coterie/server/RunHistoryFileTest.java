@@ -20,7 +20,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Restores a data directory with the tools that operators use. */
+/**
+ * Tests that a data directory is detected as a copy after it is restored with common tools such as
+ * cp, rsync and tar.
+ */
 class RunHistoryFileTest {
 
     @TempDir private Path parent;
@@ -48,7 +51,7 @@ class RunHistoryFileTest {
         }
     }
 
-    /** Also saves what it found, as a starting node does. */
+    /** Also writes the history back, as a starting node does. */
     private boolean isDetectedAsCopy() throws Exception {
         try (DataDirectory directory = open()) {
             RunHistory history = RunHistoryFile.read(directory.runHistoryFile());
@@ -81,7 +84,8 @@ class RunHistoryFileTest {
         assumeTrue(shell("command -v " + restore.split(" ", 2)[0]) == 0);
         save(1);
         assertThat(shell("cp -a data copy")).isZero();
-        // File systems reuse the first file's inode for the third.
+        // Save twice more, because file systems tend to reuse the inode of the file's first version
+        // for its third version.
         save(2);
         save(3);
 

@@ -12,7 +12,7 @@ class StartupProgressTest {
     @ParameterizedTest(name = "{0}")
     @CsvSource({
         "complete,                     CONNECTED, CONNECTED, true,  true,  true,  0",
-        "being refilled,               CONNECTED, CONNECTED, true,  true,  false, 5",
+        "being repaired,               CONNECTED, CONNECTED, true,  true,  false, 5",
         "bootstrap before consensus,   CONNECTED, CONNECTED, true,  false, true,  15",
         "bootstrap in one process,     EXPECTED,  EXPECTED,  true,  false, false, 15",
         "the first initial member,     ABSENT,    ABSENT,    true,  false, false, 1",

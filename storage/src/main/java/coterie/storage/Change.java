@@ -19,7 +19,7 @@ public sealed interface Change {
      */
     record Unchanged(StoredRecord record) implements Change {}
 
-    /** The slot is now empty, or already was. */
+    /** The record or hint is removed, or was already absent. */
     enum Remove implements Change {
         REMOVE
     }

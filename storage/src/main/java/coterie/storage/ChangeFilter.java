@@ -8,8 +8,8 @@ import java.util.Arrays;
 /**
  * Selects the keys of a change feed.
  *
- * @param forRegisters whether it selects cells, which hold strong keys, instead of records
- * @param endPartition the first partition that is not selected
+ * @param forRegisters whether to select strong keys (registers) instead of ordinary keys (records)
+ * @param endPartition the exclusive end of the range of partitions
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record ChangeFilter(

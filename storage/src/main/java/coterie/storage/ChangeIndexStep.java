@@ -3,11 +3,11 @@ package coterie.storage;
 import java.util.function.Function;
 
 /**
- * One bounded step towards a change index that has a row for each key of a bucket. From the first
- * step on, each change of a key moves its row to the end.
+ * One bounded step of building a bucket's change index, which has a row for each key. From the
+ * first step on, each write moves its key's row to the end of the index.
  *
- * @param feedId a new id starts again with the first key, and 0 removes the index instead
- * @param stampOfRegister called on the writer's thread
+ * @param feedId the change feed's id; a new id restarts the build, and 0 deletes the index
+ * @param stampOfRegister computes a strong key's version stamp; called on the writer thread
  */
 public record ChangeIndexStep(
         String bucket, long feedId, Function<RegisterRow, Stamp> stampOfRegister) {

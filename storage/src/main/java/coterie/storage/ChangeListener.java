@@ -2,7 +2,10 @@ package coterie.storage;
 
 import coterie.ring.Key;
 
-/** Receives the keys that a commit has written, after its sync and on the shard's mailbox. */
+/**
+ * Receives each key that a commit has written. It is called on the shard's {@link Mailbox} thread,
+ * after the commit is synced to disk.
+ */
 @FunctionalInterface
 public interface ChangeListener {
     void onChange(Key key, boolean isRegister);

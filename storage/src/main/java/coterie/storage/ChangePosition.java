@@ -1,10 +1,13 @@
 package coterie.storage;
 
 /**
- * A position in a shard's change index. A crash or a restored directory can reuse numbers, so the
- * position also names the last run of the shard that had assigned one.
+ * A position in a shard's change index, which orders keys by their last change.
+ *
+ * @param runId the id of the shard's last run (from start-up to shutdown) that assigned a sequence
+ *     number; it is needed because numbers can be reused after a crash or a restore
+ * @param sequence the sequence number
  */
 public record ChangePosition(long runId, long sequence) {
-    /** Before all rows. */
+    /** The position before the first row. */
     public static final ChangePosition START = new ChangePosition(0, 0);
 }

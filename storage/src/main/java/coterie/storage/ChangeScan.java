@@ -7,30 +7,30 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A request for one page of a bucket's keys, in the order of their last synced change. The result
- * is null unless the index belongs to this feed.
+ * is null if the bucket's change index was not built for {@code feedId}.
  *
- * @param after where to continue, or null to skip to the end
+ * @param after the position to resume from, or null to skip to the end
  * @param maxRows the maximum number of entries, 1 to {@link #MAX_ROWS}
  */
 public record ChangeScan(
         ChangeFilter filter, long feedId, @Nullable ChangePosition after, int maxRows)
         implements TableScan<ChangeScan.Result> {
-    /** The most rows that a page examines, selected or not. */
+    /** The maximum number of rows that a page examines, including rows that the filter excludes. */
     public static final int MAX_ROWS = 1_024;
 
     /**
-     * One key.
+     * A changed key.
      *
-     * @param context that of its record; empty for a cell
+     * @param context the context of the key's record, or empty for a strong key
      */
     public record Entry(long position, Key key, Stamp stamp, CausalContext context) {}
 
     /**
-     * One page.
+     * One page of changes.
      *
-     * @param from the position after which it begins
-     * @param to the number of the last row that it covers
-     * @param isIndexComplete whether the keys from before the feed all have their rows
+     * @param from the position after which the page begins
+     * @param to the sequence number of the last row that the page covers
+     * @param isIndexComplete whether all keys written before the feed was enabled have been indexed
      */
     public record Result(
             ChangePosition from,

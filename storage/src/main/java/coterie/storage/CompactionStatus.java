@@ -5,10 +5,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The progress of a node's current or latest compaction.
  *
- * @param shardsDone the shards whose files have been replaced
- * @param copiedBytes the size of the copy that is being written
- * @param reclaimedBytes by how much the replaced files have shrunk
- * @param failure why it ended early, or null
+ * @param shardsDone the number of shards whose files have been replaced by compacted copies
+ * @param copiedBytes the current size of the compacted copy that is being written
+ * @param reclaimedBytes the disk space freed so far
+ * @param failure the error message if the compaction failed, or null
  */
 public record CompactionStatus(
         boolean running,
@@ -18,6 +18,6 @@ public record CompactionStatus(
         long reclaimedBytes,
         @Nullable String failure) {
 
-    /** Before the first compaction. */
+    /** The status before the first compaction. */
     public static final CompactionStatus NONE = new CompactionStatus(false, 0, 0, 0, 0, null);
 }

@@ -41,12 +41,13 @@ public record CoordinatedWrite(
         implements Update {
 
     /**
-     * The most single dots in a context that a client gets, about 2 KB of a header. A client comes
-     * to so many if it writes as often, and never reads, while somebody else's value stands beside.
+     * The maximum number of individual dots (those outside the vector clock) in a context returned
+     * to a client. They take about 2 KB of HTTP header. A client reaches the limit by writing this
+     * many times without reading, while another client's sibling exists.
      */
     static final int MAX_RESPONSE_SINGLE_DOTS = 256;
 
-    /** One of a key of which nothing was forgotten. */
+    /** Creates a write with no pruned context entries and no cluster time. */
     public CoordinatedWrite(
             @Nullable CausalContext context,
             Value value,
@@ -65,7 +66,7 @@ public record CoordinatedWrite(
                 Value.NO_TIME);
     }
 
-    /** One that supersedes what its client has seen. */
+    /** Creates a write for a bucket that keeps siblings. */
     public CoordinatedWrite(
             @Nullable CausalContext context,
             Value value,
@@ -148,7 +149,8 @@ public record CoordinatedWrite(
     }
 
     /**
-     * Under the record's actor if it has one of this incarnation, else as the birth of a new one.
+     * Issues a dot under the record's actor if that actor belongs to the current incarnation, and
+     * otherwise under a new actor.
      */
     static Dot freshDot(RecordLookup current, DotSource dotSource) {
         long counter = dotSource.nextCounter();
@@ -160,20 +162,24 @@ public record CoordinatedWrite(
     }
 
     /**
-     * What a client that has not seen every sibling may claim: what it had seen and its own write
-     * alone. A vector entry for the new dot would claim the dots of others' writes below it.
+     * Returns the context for a client that has not seen every sibling: its previous context plus
+     * the new dot alone. A vector clock entry for the new dot would also cover other clients'
+     * earlier writes.
      *
-     * <p>Where that would be too long, the new write is left out, and shows as a sibling of the
-     * client's next one. An older dot must not be left out: what covers a write has to cover all
-     * that the write superseded, or replicas that learn of both in another order end up with other
-     * siblings.
+     * <p>If the result would be too large, the new dot is omitted, so this write becomes a sibling
+     * of the client's next write. Omitting an older dot would be unsafe: a context that covers a
+     * write must cover everything that the write superseded, or the result of merging would depend
+     * on the order of arrival.
      */
     private static CausalContext boundedClientContext(CausalContext context, Dot dot) {
         CausalContext withNewDot = context.withSingleDot(dot);
         return withNewDot.singleDots().size() <= MAX_RESPONSE_SINGLE_DOTS ? withNewDot : context;
     }
 
-    /** A hint that was coordinated stands for a primary's acknowledgement. */
+    /**
+     * A write that a fallback coordinates is stored as a hint, which counts in place of a primary's
+     * acknowledgement.
+     */
     @Override
     public boolean countsTowardsQuorum(boolean wasCounted) {
         return true;

@@ -1,23 +1,27 @@
 package coterie.storage;
 
 /**
- * The counter from which a storage shard issues all its dots. It is used only inside a storage
- * transaction.
+ * The counter from which a storage shard issues dots, the unique identifiers of writes. It is used
+ * only inside a storage transaction.
  */
 public interface DotSource {
 
-    /** The shard's incarnation, part of every actor's name. */
+    /**
+     * Returns the shard's incarnation: a random id that is part of every dot, and is renewed when
+     * the shard may have lost data.
+     */
     long incarnation();
 
-    /** The last counter issued under whatever record, 0 if none. */
+    /** Returns the last counter issued for any record, or 0 if there is none. */
     long lastCounter();
 
-    /** Takes the next counter. It is persisted with the transaction that asked for it. */
+    /** Issues the next counter, which is persisted with the current transaction. */
     long nextCounter();
 
     /**
-     * Goes on under a new incarnation, before the next dot: somebody has shown a dot of this one
-     * that this shard does not remember having issued, so its directory was copied back.
+     * Switches to a new incarnation before the next dot is issued. Called when a peer has a dot of
+     * the current incarnation beyond {@link #lastCounter}, which means that the data directory was
+     * restored from an older copy.
      */
     void renewIncarnation();
 }

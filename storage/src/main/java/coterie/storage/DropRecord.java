@@ -2,8 +2,8 @@ package coterie.storage;
 
 /**
  * An update that removes a record for which this node is no longer a replica, if the record still
- * has the expected version. The caller must prove that the new replicas have stored it. A record
- * that is later recreated has no birth yet, so its next dot starts a new actor.
+ * has the expected version. The caller must prove that the new replicas have stored it. If the
+ * record is later recreated, its writes use a new actor.
  *
  * <p>A corrupt record is kept, because its version is unknown. So is an unverified record that
  * replaced a corrupt one, because it is the only evidence that this replica has lost data.

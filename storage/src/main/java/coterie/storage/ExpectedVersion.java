@@ -11,7 +11,6 @@ import coterie.storage.merkle.VersionDigest;
  */
 public record ExpectedVersion(Key key, VersionDigest digest) {
 
-    /** This version of the key. */
     public static ExpectedVersion of(Key key, StoredRecord record) {
         return new ExpectedVersion(key, digestOf(key, record));
     }
@@ -20,7 +19,6 @@ public record ExpectedVersion(Key key, VersionDigest digest) {
         return VersionDigest.of(key, record.siblings(), record.replicaCount());
     }
 
-    /** Whether the record is the version that was seen. */
     boolean matches(StoredRecord record) {
         return digestOf(key, record).equals(digest);
     }

@@ -1,9 +1,9 @@
 package coterie.storage;
 
 /**
- * An update that removes an expired hint, if the hint is unchanged and has not since counted
- * towards a write's W. The second check is needed because a coordinator may send the same record
- * again and count it, which changes nothing else.
+ * An update that removes an expired hint if its version is unchanged. The engine also keeps the
+ * hint if it has counted towards a write quorum in the meantime. That needs a separate check,
+ * because a coordinator can resend the same record and count it without changing the version.
  *
  * @param expected the version that was found to be expired
  */

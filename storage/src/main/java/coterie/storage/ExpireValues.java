@@ -3,12 +3,13 @@ package coterie.storage;
 import coterie.storage.version.Siblings;
 
 /**
- * An update that replaces a record's expired values with tombstones under the same dots. The
- * context is kept, so nothing that those values superseded can return. The engine also removes the
- * index row that led to the update, which may be stale.
+ * An update that replaces a record's expired values with tombstones under the same write ids
+ * (dots). The causal context is kept, so older values that they superseded cannot reappear. The
+ * engine also removes the expiry index row that triggered the update, even if that row was stale.
  *
- * @param indexedExpiryMillis the time of that row
- * @param untilMillis values that have expired by this time are freed; at least the row's time
+ * @param indexedExpiryMillis the expiry time in that index row
+ * @param untilMillis values that have expired by this time are replaced; at least {@code
+ *     indexedExpiryMillis}
  */
 public record ExpireValues(long indexedExpiryMillis, long untilMillis) implements Update {
     @Override

@@ -6,11 +6,12 @@ import coterie.storage.version.Siblings;
 import java.util.List;
 
 /**
- * An update that folds totals of a map's counters. The engine then lists the remaining totals
- * again. The caller must prove that all replicas have agreed; see {@link CounterFolding}.
+ * An update that compacts a map's counters by summing ("folding") the subtotals that can no longer
+ * change. The engine then indexes the remaining subtotals as candidates for a later fold. The
+ * caller must prove that all replicas have agreed to the fold; see {@link CounterFolding}.
  *
- * @param totalsToFold empty if the totals are only to be listed
- * @param clusterMillis the time by which request ids are judged
+ * @param totalsToFold the subtotals to sum, or empty to only refresh the index
+ * @param clusterMillis the cluster time, which determines whether request ids have expired
  */
 public record FoldCounters(List<CounterSubtotalVersion> totalsToFold, long clusterMillis)
         implements Update {

@@ -7,19 +7,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request for one page of a partition's maps that have totals to fold.
+ * A request for one page of a partition's maps whose counters have subtotals that a {@link
+ * FoldCounters} could sum.
  *
  * @param key the key at which the previous page ended, or null for the first page
- * @param isSingleKey whether the page is to have that key instead, and no other
+ * @param isSingleKey whether to look up only {@code key} instead of scanning after it
  */
 public record FoldScan(PartitionId partition, @Nullable Key key, boolean isSingleKey)
         implements TableScan<Page<FoldScan.Entry, Key>> {
 
     /**
-     * One map whose record is verified.
+     * A map whose record is verified.
      *
-     * @param commit the number of the commit that listed its totals
-     * @param totals the listed totals that are unchanged
+     * @param commit the number of the commit that indexed the subtotals
+     * @param totals the indexed subtotals that have not changed since that commit
      */
     public record Entry(
             Key key, int replicaCount, long commit, List<CounterSubtotalVersion> totals) {}

@@ -15,10 +15,10 @@ import coterie.ring.Key;
 public record Hint(
         StoredRecord record, boolean countsTowardsQuorum, long createdAtMillis, long order) {
 
-    /** What a hint takes beside its key and values: headers, and its row in the order of hints. */
+    /** The estimated size of a hint's headers and its row in the order index. */
     private static final int OVERHEAD_BYTES = 128;
 
-    /** What a sibling takes beside its value: dot, time and its share of the context. */
+    /** The estimated size of a sibling's dot, timestamp and share of the context. */
     private static final int SIBLING_BYTES = 64;
 
     public Hint {
@@ -28,8 +28,8 @@ public record Hint(
     }
 
     /**
-     * What it weighs against the bound of its target, in bytes: about what it takes on disk, and a
-     * function of the object and its key alone.
+     * Returns the size that counts against the target node's hint limit. It approximates the size
+     * on disk, and depends only on the key and the record.
      */
     public static long accountedBytes(Key key, StoredRecord record) {
         return OVERHEAD_BYTES

@@ -3,10 +3,10 @@ package coterie.storage;
 /** The result of reading the hint for a target node and key: found, missing or corrupt. */
 public sealed interface HintLookup {
 
-    /** The same as an update sees it. */
+    /** Returns the hint's record in the form that an {@link Update} takes. */
     RecordLookup toRecordLookup();
 
-    /** Whether it may have counted towards a write's W. */
+    /** Whether the hint may have counted towards a write's W. */
     boolean countsTowardsQuorum();
 
     /** A hint that passed its checksums. */

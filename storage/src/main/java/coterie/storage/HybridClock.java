@@ -9,44 +9,38 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It is a pure state machine: the caller supplies the wall-clock time.
  */
-// Why a write's time is above those of all that it follows
-//
-// What a write supersedes is gone by causality, whatever the times say. But a third, concurrent
-// value may be about, with a time between the two: had the later write a lower time than the one it
-// replaced, that third value, which had lost already, would come to light again. So the time is
-// above that of every sibling that the write replaces at its replica (CoordinatedWrite sees to
-// that, in the transaction) and above the greatest that its client has seen.
-//
-// It is never below the last one issued here either, for what a shard no longer holds: a fallback
-// that has delivered its hint knows nothing of the write any more. Equal is enough for that, and
-// the difference matters. Of equal times the greater dot wins, and counters rise. Were the times of
-// all keys strictly apart, a shard with more than 1,000 writes a second would run away from its
-// wall clock, since a stored time counts milliseconds; only the writes of one key are.
-//
-// Nothing of it is durable. After a restart the records still hold the times of all that this
-// replica holds, and clients still bring theirs. What it held and lost is, to its next write,
-// what any write is that this replica has not seen: concurrent, and decided by the clocks.
+// A write's timestamp must exceed those of the writes that it supersedes. Superseded values are
+// removed by causality, whatever their timestamps. But if the new write had a lower timestamp than
+// the value it replaced, a concurrent value with a timestamp between the two would become visible
+// again after having lost. The timestamp therefore exceeds that of every local sibling
+// (CoordinatedWrite ensures this in the transaction), and the highest that the client has seen. It
+// is also never below the last timestamp issued here. This covers writes that the shard no longer
+// stores, such as delivered hints. An equal timestamp is enough for those, because ties go to the
+// greater dot and dot counters increase. Timestamps increase strictly only within one key: they
+// count milliseconds, so a strict increase across keys would outrun the wall clock above 1,000
+// writes a second. The clock is not persisted. After a restart, stored records and clients still
+// supply their timestamps. A write that the replica no longer stores is then treated like any
+// unseen write: it is concurrent, and the wall clocks decide.
 public final class HybridClock {
 
     private long lastMillis = Long.MIN_VALUE;
 
     /**
-     * The least time of the next write.
+     * Returns the minimum timestamp for the next write.
      *
-     * @param wallMillis the wall clock, milliseconds since 1970
-     * @param clientMillis the greatest time that the write's client has seen, or null for none
+     * @param wallMillis the wall clock, in milliseconds since 1970
+     * @param clientMillis the highest timestamp that the client has seen, or null
      */
     public long minTimestamp(long wallMillis, @Nullable Long clientMillis) {
         long minMillis = Math.max(wallMillis, lastMillis);
         return clientMillis == null ? minMillis : Math.max(minMillis, after(clientMillis));
     }
 
-    /** A write was issued with this time. */
     public void recordIssued(long millis) {
         lastMillis = Math.max(lastMillis, millis);
     }
 
-    /** The least time above another; there is none above the last one. */
+    /** Returns the next timestamp, saturating at {@code Long.MAX_VALUE}. */
     public static long after(long millis) {
         return millis == Long.MAX_VALUE ? millis : millis + 1;
     }

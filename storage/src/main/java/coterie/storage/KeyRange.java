@@ -28,7 +28,8 @@ public record KeyRange(
     private static final Comparator<byte[]> ASCENDING = Arrays::compareUnsigned;
     private static final Comparator<byte[]> DESCENDING = ASCENDING.reversed();
 
-    // Not compact, because other modules would then not see which bounds are nullable.
+    // This is not a compact constructor, because other modules would then not see the {@code
+    // @Nullable} annotations.
     public KeyRange(
             String bucket,
             PartitionId partition,
@@ -65,7 +66,7 @@ public record KeyRange(
         return Arrays.copyOf(key, key.length + 1);
     }
 
-    /** The part of the range that is read after one of its keys. */
+    /** Returns the rest of the range after this key, in the direction of reading. */
     public KeyRange after(byte[] key) {
         return new KeyRange(
                 bucket,
@@ -83,7 +84,7 @@ public record KeyRange(
 
     /** The exclusive upper bound that results from {@code prefix} and {@code before}. */
     public byte[] upperBound() {
-        // Longer than any key, and so above all that have the prefix.
+        // The padded prefix is longer than any key, so it sorts after every key with that prefix.
         byte[] end = Arrays.copyOf(prefix, MAX_BOUND_BYTES);
         Arrays.fill(end, prefix.length, end.length, (byte) 0xFF);
         return before != null && Arrays.compareUnsigned(before, end) < 0 ? before : end;

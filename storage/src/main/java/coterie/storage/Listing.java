@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     has a live sibling
  * @param nowMillis values that have expired by this time count as deleted
  */
-@SuppressWarnings("ArrayRecordComponent") // a request, compared by nobody
+@SuppressWarnings("ArrayRecordComponent") // never compared
 public record Listing(
         PartitionId partition,
         String bucket,
@@ -30,7 +30,7 @@ public record Listing(
         long nowMillis)
         implements TableScan<Page<byte[], byte[]>> {
 
-    /** One of a bucket that keeps siblings. */
+    /** Creates a listing for a bucket that keeps siblings, ignoring expiry. */
     public Listing(
             PartitionId partition,
             String bucket,

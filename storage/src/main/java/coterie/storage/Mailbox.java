@@ -1,12 +1,12 @@
 package coterie.storage;
 
 /**
- * The single-threaded executor on which a shard's roles run: a real thread, or its equivalent in
- * virtual time.
+ * The single-threaded executor on which a shard's request handling and callbacks run. It is a real
+ * thread, or a simulated one in tests.
  */
 @FunctionalInterface
 public interface Mailbox {
 
-    /** Runs the task there, after all that was posted before. Safe to call from any thread. */
+    /** Runs the task after all previously posted tasks. Safe to call from any thread. */
     void post(Runnable task);
 }

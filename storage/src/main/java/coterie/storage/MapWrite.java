@@ -19,12 +19,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An update that applies a client's update of a map at a primary. Each new entry takes a fresh dot,
- * and supersedes the entries of its identity. The answer of its result is the context before those
- * dots.
+ * An update that applies a client's map update at a primary. Each new entry gets a fresh dot, and
+ * supersedes the entries with the same identity. The context returned to the client excludes those
+ * new dots.
  *
- * @param readSiblings what a read has found for its removals, or {@link Siblings#NONE}. It is
- *     merged, because joining a context alone would remove every entry that this replica lacks
+ * @param readSiblings the result of the read that precedes an update with removals, or {@link
+ *     Siblings#NONE}. The siblings are merged in, because merging only their context would remove
+ *     every entry that this replica lacks
  * @param context the client's context, to which removals are limited, or null
  * @param writtenAtMillis the coordinator's clock
  * @param replicaCount the request's N
@@ -121,7 +122,11 @@ public record MapWrite(
         return entry -> cleared.contains(entry.field()) || removed.contains(entry);
     }
 
-    /** A total goes as it was read, because its dot changes with every increment. */
+    /**
+     * Whether a removal has observed this entry. A counter's subtotal gets a new dot with every
+     * increment, so it is checked only against the preceding read, and not against the client's
+     * context.
+     */
     private boolean wasObserved(Sibling sibling) {
         return readSiblings.context().covers(sibling.dot())
                 && (context == null
@@ -129,7 +134,10 @@ public record MapWrite(
                         || context.covers(sibling.dot()));
     }
 
-    /** Returns whether a new entry replaces this one, and then carries its total or time over. */
+    /**
+     * Returns whether a draft replaces this entry. If so, a counter's draft adds the old subtotal,
+     * and a register's draft gets a later timestamp than the old entry.
+     */
     private static boolean trySupersede(
             Sibling sibling,
             MapEntry entry,

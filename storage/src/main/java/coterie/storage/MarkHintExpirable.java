@@ -1,8 +1,8 @@
 package coterie.storage;
 
 /**
- * An update that marks a hint as no longer counting towards any W, because a primary has durably
- * stored its record. The hint may then expire. The update has no effect if the hint has changed.
+ * An update that allows a hint to expire, because a primary has durably stored its record and no
+ * write quorum depends on the hint any more. The update has no effect if the hint has changed.
  *
  * @param expected the version that the primary has stored
  */

@@ -26,8 +26,8 @@ public record Merge(ReplicatedRecord record, boolean coversAllPrimaries) impleme
             return new Change.Unchanged(new StoredRecord(Siblings.NONE, replicaCount, null, true));
         }
         Siblings merged = current.siblings().merge(siblings);
-        // A damaged record is made again first. "Complete" was said of what stood here before the
-        // damage.
+        // A merge into a corrupt record only recreates it as unverified, because coversAllPrimaries
+        // was determined before the corruption.
         boolean verified =
                 current.verified() || (coversAllPrimaries && current instanceof RecordLookup.Found);
         @Nullable Actor actor = null;

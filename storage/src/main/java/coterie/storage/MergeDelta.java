@@ -4,8 +4,8 @@ import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
 
 /**
- * A {@link Merge} of a record whose older values are omitted. Its result is {@link
- * Change.VersionMismatch} if this replica lacks one of them.
+ * A {@link Merge} of a record that omits the values that the receiver should already have. The
+ * result is {@link Change.VersionMismatch} if this replica lacks one of them.
  */
 public record MergeDelta(SiblingsDelta delta, int replicaCount) implements Update {
 

@@ -17,9 +17,9 @@ public record PendingRepair(PartitionId partition, NodeId peer, Reason reason)
 
     /** The reason why a repair is pending. The constants are in their on-disk order. */
     public enum Reason {
-        /** The peer may lack something for which this shard kept no hint, or lost it. */
+        /** The peer may lack a write whose hint this shard dropped or lost. */
         MISSED_HINT,
-        /** This shard may have forgotten something that the peer holds. */
+        /** This shard may have lost data that the peer stores. */
         POSSIBLE_DATA_LOSS
     }
 

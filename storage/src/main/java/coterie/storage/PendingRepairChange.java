@@ -9,23 +9,23 @@ public sealed interface PendingRepairChange {
     record MarkPending(PendingRepair pendingRepair) implements PendingRepairChange {}
 
     /**
-     * Clears a pending repair after a comparison of the shard as of a given commit. The repair
-     * stays pending if a later commit marked it again.
+     * Clears a pending repair after a repair session. The repair stays pending if a later commit
+     * marked it again.
      *
-     * @param asOfCommit the number of that commit
+     * @param asOfCommit the number of the last commit that the session covered
      */
     record MarkRepaired(PendingRepair pendingRepair, long asOfCommit)
             implements PendingRepairChange {}
 
     /**
-     * Records the repairs that an empty start requires, and clears the shard's started-empty flag.
-     * Both happen in one commit, so that a crash cannot separate them.
+     * Records the repairs that a possible data loss requires, and clears the shard's data-loss
+     * flag. Both happen in one commit, so that a crash cannot separate them.
      */
     record AcknowledgeDataLoss(List<PendingRepair> pendingRepairs) implements PendingRepairChange {}
 
     /**
      * Records that the shard has lost data, because peers remember a later state of it. The shard
-     * takes a new incarnation, and counts as started empty until that is acknowledged.
+     * takes a new incarnation, and sets its data-loss flag until the loss is acknowledged.
      */
     record RecordRollback() implements PendingRepairChange {}
 }

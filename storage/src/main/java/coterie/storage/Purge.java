@@ -6,28 +6,28 @@ import coterie.storage.version.Siblings;
 /**
  * An update that purges a tombstone record, or prunes a record's context. It removes a replica's
  * record if the record still has the expected version and contains only tombstones. Alternatively,
- * it removes the given context entries that are still idle ({@link Siblings#prunableEntries}).
+ * it removes the given context entries if they are still prunable, that is, no sibling needs them.
  *
- * <p>A record that is later recreated has no birth yet, so its next dot starts a new actor. The
- * caller must prove that nothing can bring the purged data back.
+ * <p>If the record is later recreated, its writes use a new actor. The caller must prove that
+ * nothing can bring the purged data back.
  *
- * @param expected the version that all primaries agreed to purge; any version when pruning
+ * @param expected the version that all primaries agreed to purge; ignored when pruning
  * @param prunableEntries the entries to prune from the context, or empty to purge the whole record
  */
 public record Purge(ExpectedVersion expected, CausalContext prunableEntries) implements Update {
 
     /**
-     * The most idle entries that contexts keep permanently. Each crash of a replica may leave one,
-     * and a few cost less than the work to forget them.
+     * A context is pruned only if it has more prunable entries than this. Each crash of a replica
+     * can leave one, and storing a few is cheaper than pruning them.
      */
     public static final int MAX_RETAINED_PRUNABLE_ENTRIES = 16;
 
-    /** One that removes a record of tombstones. */
+    /** Creates an update that purges a tombstone record. */
     public Purge(ExpectedVersion expected) {
         this(expected, CausalContext.EMPTY);
     }
 
-    /** Whether it shortens a context, and the record stays. */
+    /** Whether this update only prunes the context, and keeps the record. */
     public boolean isContextPruning() {
         return !prunableEntries.isEmpty();
     }
@@ -62,16 +62,16 @@ public record Purge(ExpectedVersion expected, CausalContext prunableEntries) imp
                         pruned.context());
     }
 
-    /** Whether a record is one of nothing but tombstones, of one at least. */
+    /** Whether the record has at least one tombstone and no live value. */
     public static boolean hasOnlyTombstones(StoredRecord record) {
         Siblings siblings = record.siblings();
         return siblings.isAbsent() && !siblings.values().isEmpty();
     }
 
     /**
-     * Whether something of the record is to be forgotten one day.
+     * Whether the record should eventually be purged, or have its context pruned.
      *
-     * @param maxPrunableEntries the most idle entries that its context keeps permanently
+     * @param maxPrunableEntries the number of prunable entries above which a context is pruned
      */
     public static boolean isCandidate(StoredRecord record, int maxPrunableEntries) {
         Siblings siblings = record.siblings();

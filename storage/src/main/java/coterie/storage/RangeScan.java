@@ -21,7 +21,10 @@ public sealed interface RangeScan<P> extends TableScan<P> {
     record OfRecords(KeyRange keys, int maxRows, long maxBytes)
             implements RangeScan<Page<Scan.Entry, Key>> {}
 
-    /** Reads listed, synced cells. The partition's own cell is no newer than any of them. */
+    /**
+     * Reads the synced register rows of the keys in the listing index. The partition-wide row in
+     * the result is no newer than any of them.
+     */
     record OfRegisters(KeyRange keys, int maxRows, long maxBytes)
             implements RangeScan<RegisterListing.Result> {}
 }

@@ -5,12 +5,12 @@ import coterie.storage.version.Siblings;
 /** The result of reading a key's record on a replica: found, missing or corrupt. */
 public sealed interface RecordLookup {
 
-    /** The siblings in hand, {@link Siblings#NONE} where there is no readable record. */
+    /** Returns the siblings, or {@link Siblings#NONE} if the record is missing or corrupt. */
     Siblings siblings();
 
     /**
-     * Whether what this replica says of the key is all that it was ever told: a strict read counts
-     * no other reply.
+     * Whether the result reflects every write that this replica stored for the key. A strict read
+     * counts only verified replies.
      */
     boolean verified();
 

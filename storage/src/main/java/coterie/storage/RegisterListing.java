@@ -3,8 +3,9 @@ package coterie.storage;
 import coterie.ring.Key;
 
 /**
- * A request for one page of the listed, synced cells of a bucket in one partition, in the byte
- * order of their keys.
+ * A request for one page of a bucket's register rows (the stored state of strong keys) in one
+ * partition, in the byte order of their keys. It returns only rows that are synced to disk and in
+ * the listing index.
  *
  * @param keys the keys to list
  * @param maxBytes the size at which the page ends
@@ -12,6 +13,9 @@ import coterie.ring.Key;
 public record RegisterListing(Listing keys, long maxBytes)
         implements TableScan<RegisterListing.Result> {
 
-    /** A page, and the partition's own cell at the same moment. */
+    /**
+     * A page of rows, together with the row of state that the whole partition shares. Both come
+     * from the same snapshot.
+     */
     public record Result(RegisterRow partitionRow, Page<RegisterRowScan.Entry, Key> page) {}
 }

@@ -6,11 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request for one page of the synced cells that have certain hashes or certain keys, in {@link
+ * A request for one page of the synced register rows with the given hashes or keys, in {@link
  * Scan#ORDER}.
  *
- * @param hashes in unsigned order
- * @param keys in {@link Scan#ORDER}; empty if there are hashes
+ * @param hashes the key hashes to find, in unsigned order
+ * @param keys the keys to find, in {@link Scan#ORDER}; empty in a lookup by hash
  * @param after the key at which the previous page ended, or null for the first page
  * @param maxBytes the size at which the page ends
  */
@@ -19,7 +19,10 @@ public record RegisterLookup(
         PartitionId partition, long[] hashes, List<Key> keys, @Nullable Key after, long maxBytes)
         implements TableScan<Page<RegisterRowScan.Entry, Key>> {
 
-    /** The most cells of a page. One hash may stand for a collection of any size. */
+    /**
+     * The maximum number of rows in a page. A limit is needed because all keys of a collection
+     * share one hash.
+     */
     public static final int MAX_ROWS = 256;
 
     /** A lookup by hash. */

@@ -1,9 +1,11 @@
 package coterie.storage;
 
-/** A callback that receives a key's cell and its partition's cell, read atomically. */
+/**
+ * A callback that receives two rows from one atomic read: a strong key's register (its stored
+ * state), and the state that its whole partition shares.
+ */
 @FunctionalInterface
 public interface RegisterReadListener {
 
-    /** What they held. */
     void onRead(RegisterRow partitionRow, RegisterRow keyRow);
 }

@@ -1,26 +1,27 @@
 package coterie.storage;
 
 /**
- * The result of reading a cell: a checksummed value, stored per key or per partition, that is
+ * The result of reading a row of the register table. A row holds either a strong key's register
+ * (its replicated state) or state that a whole partition shares. Its content is checksummed, and
  * opaque to the storage engine.
  */
 public sealed interface RegisterRow {
 
-    /** The cell does not exist. */
+    /** The row does not exist. */
     enum Missing implements RegisterRow {
         MISSING
     }
 
-    /** The cell failed its checksum. Overwriting it repairs it. */
+    /** The row failed its checksum. Overwriting it repairs it. */
     enum Corrupt implements RegisterRow {
         CORRUPT
     }
 
-    /** These bytes, which belong to whoever has asked. */
-    @SuppressWarnings("ArrayRecordComponent") // an answer, compared by nobody
+    /** The row is intact. The caller owns the array. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Present(byte[] content) implements RegisterRow {}
 
-    /** The bytes in it. */
+    /** Returns the size of the content, or 0 if the row is missing or corrupt. */
     default long sizeBytes() {
         return this instanceof Present(byte[] content) ? content.length : 0;
     }

@@ -5,17 +5,18 @@ import coterie.ring.PartitionId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request for one page of the synced cells of a partition's keys, in {@link Scan#ORDER}.
+ * A request for one page of a partition's register rows (the stored state of strong keys), in
+ * {@link Scan#ORDER}. It returns only rows that are synced to disk.
  *
  * @param partition the partition to scan
  * @param after the key at which the previous page ended, or null for the first page
- * @param maxRows the maximum number of cells, at least 1
+ * @param maxRows the maximum number of rows, at least 1
  * @param maxBytes the size at which the page ends
  */
 public record RegisterRowScan(
         PartitionId partition, @Nullable Key after, int maxRows, long maxBytes)
         implements TableScan<Page<RegisterRowScan.Entry, Key>> {
 
-    /** One cell and its key. */
+    /** A key and its register row. */
     public record Entry(Key key, RegisterRow row) {}
 }

@@ -3,28 +3,29 @@ package coterie.storage;
 import java.util.function.Function;
 
 /**
- * A read-modify-write operation on the cells of one partition. It must be a pure function of their
- * contents, because it may be applied again.
+ * A read-modify-write operation on the register rows (the stored state of strong keys) of one
+ * partition. It must be a pure function of their contents, because the engine may apply it again.
  *
  * @param <A> the result type
  */
 public interface RegisterRowUpdate<A> {
 
-    /** Changes the cells, and says what it found. */
+    /** Reads and modifies the rows, and returns the result for the listener. */
     A apply(RegisterRows rows);
 
-    /** The bytes that it brings. */
+    /** Returns the size of the values that this update writes. */
     long sizeBytes();
 
-    /** Whether it may draw on the space that is reserved for deletes when the disk is full. */
+    /**
+     * Whether this update may use the disk space reserved for deletes when the disk is nearly full.
+     */
     boolean canUseReservedSpace();
 
-    /** The update that a function makes which brings no value, and so may use the reserve. */
+    /** Wraps a function that writes no new value, and may therefore use the reserved space. */
     static <A> RegisterRowUpdate<A> of(Function<RegisterRows, A> function) {
         return of(0, true, function);
     }
 
-    /** The update that a function makes. */
     static <A> RegisterRowUpdate<A> of(
             long sizeBytes, boolean canUseReservedSpace, Function<RegisterRows, A> function) {
         return new RegisterRowUpdate<>() {

@@ -3,30 +3,33 @@ package coterie.storage;
 import java.util.function.Consumer;
 
 /**
- * A callback that receives the outcome of a cell update exactly once. It runs on the shard's
- * mailbox, never inside {@link StorageEngine#updatePendingRepairs}.
+ * A callback that receives the outcome of an update of register rows exactly once. It runs on the
+ * shard's {@link Mailbox}, never inside the call that queues the update.
  *
  * @param <A> the update's result type
  */
 public interface RegisterUpdateListener<A> {
 
-    /** Whether anybody still waits, see {@link UpdateListener#isCallerWaiting}. */
+    /**
+     * Whether the caller is still waiting for the result; see {@link
+     * UpdateListener#isCallerWaiting}.
+     */
     default boolean isCallerWaiting() {
         return true;
     }
 
-    /** All that the update saw and changed is on disk. */
+    /** Called when everything that the update read or wrote is on disk. */
     void onDurable(A result);
 
     /**
-     * It was not taken, or its commit failed.
+     * Called if the update was rejected or its commit failed.
      *
      * @param outcome {@link UpdateOutcome.Rejected} if nothing was changed, or {@link
-     *     UpdateOutcome.Failed} if the change may yet appear
+     *     UpdateOutcome.Failed} if the change may still take effect
      */
     void onFailed(UpdateOutcome outcome);
 
-    /** One that waits in any case, and does not ask why an update failed. */
+    /** Creates a listener that never cancels its update, and ignores the cause of a failure. */
     static <A> RegisterUpdateListener<A> of(Consumer<A> onSuccess, Runnable onFailure) {
         return new RegisterUpdateListener<>() {
             @Override

@@ -16,15 +16,16 @@ import java.util.zip.CRC32C;
 public record ReplicatedRecord(Siblings siblings, int replicaCount) {
 
     /**
-     * Whether it says of nothing but deletes, which are stored even where a disk is nearly full.
+     * Whether the record has no live value. Such records are stored even when the disk is nearly
+     * full.
      */
     boolean hasOnlyDeletes() {
         return siblings.isAbsent();
     }
 
     /**
-     * Equal for equal records of the key. Values enter by a checksum, so that a read still finds
-     * two under one dot.
+     * Returns a digest that is equal for equal records. It includes a checksum of the values, so
+     * that a read detects replicas with different values under the same dot.
      */
     public VersionDigest digest(Key key) {
         CRC32C valueChecksum = new CRC32C();

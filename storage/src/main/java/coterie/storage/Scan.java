@@ -23,17 +23,17 @@ public record Scan(
         long maxBytes)
         implements TableScan<Page<Scan.Entry, Key>> {
 
-    /** The order in which a partition's records stand: by key hash, then by bucket and key. */
+    /** The storage order of a partition's records: by key hash, then by bucket and key. */
     public static final Comparator<Key> ORDER =
             ((Comparator<Key>) (first, second) -> Long.compareUnsigned(first.hash(), second.hash()))
                     .thenComparing(Comparator.naturalOrder());
 
-    /** A step through all of the partition. */
+    /** Creates a scan over the partition's entire hash range. */
     public Scan(PartitionId partition, @Nullable Key after, int maxRecords, long maxBytes) {
         this(partition, null, after, maxRecords, maxBytes);
     }
 
-    /** Whether a key's record belongs to the range. */
+    /** Whether the key's hash is in the scanned range. */
     public boolean includes(Key key) {
         return range == null || range.contains(key.hash());
     }
@@ -42,7 +42,7 @@ public record Scan(
      * One record of the partition.
      *
      * @param key the key
-     * @param lookup the record, {@link RecordLookup.Corrupt} where it failed its checksum
+     * @param lookup the record, or {@link RecordLookup.Corrupt} if it failed its checksum
      */
     public record Entry(Key key, RecordLookup lookup) {}
 }

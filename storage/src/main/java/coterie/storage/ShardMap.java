@@ -9,7 +9,6 @@ import coterie.ring.PartitionId;
  */
 public record ShardMap(int shards) {
 
-    /** The most shards of a node. */
     public static final int MAX_SHARDS = 256;
 
     public ShardMap {
@@ -19,7 +18,7 @@ public record ShardMap(int shards) {
         }
     }
 
-    /** The shard, from 0, that has the partition. */
+    /** Returns the zero-based index of the shard that stores the partition. */
     public int shardOf(PartitionId partition) {
         return partition.value() % shards;
     }

@@ -9,10 +9,9 @@ import coterie.ring.NodeId;
  */
 public sealed interface Slot {
 
-    /** The object's key. */
     Key key();
 
-    /** Whether an update can be meant for it. */
+    /** Whether this type of update can be applied to this type of slot. */
     boolean accepts(Update update);
 
     /** This node's own replica of the key. */

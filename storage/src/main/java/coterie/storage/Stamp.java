@@ -6,11 +6,12 @@ import coterie.storage.version.Siblings;
 import java.util.Comparator;
 
 /**
- * Identifies a state of a key: the digest of a record, or three numbers that the user of a cell
- * chooses. Replicas with equal stamps have equal states.
+ * A version stamp for change feeds: the digest of an ordinary key's record, or three numbers that
+ * the replication layer derives from a strong key's register. Replicas with equal stamps have equal
+ * states.
  */
 public record Stamp(long high, long middle, long low) implements Comparable<Stamp> {
-    /** The stamp of a key without a state. */
+    /** The stamp of a key that has no stored state. */
     public static final Stamp NONE = new Stamp(0, 0, 0);
 
     private static final Comparator<Stamp> ORDER =
@@ -18,7 +19,7 @@ public record Stamp(long high, long middle, long low) implements Comparable<Stam
                     .thenComparingLong(Stamp::middle)
                     .thenComparingLong(Stamp::low);
 
-    /** The stamp of a record. Its number of copies is left out, because no reader sees it. */
+    /** Returns a record's stamp. The replica count is excluded, because clients do not see it. */
     public static Stamp of(Key key, Siblings siblings) {
         if (siblings.context().isEmpty()) {
             return NONE;

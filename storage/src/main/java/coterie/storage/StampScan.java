@@ -4,8 +4,8 @@ import coterie.ring.Key;
 import java.util.List;
 
 /**
- * A request for the stamps in the change index of some keys. A key whose row is missing or beyond
- * the position gets {@link Stamp#NONE}.
+ * A request to look up the version stamps of the given keys in the change index. A key gets {@link
+ * Stamp#NONE} if its row is missing or comes after {@code upTo}.
  */
 public record StampScan(boolean forRegisters, ChangePosition upTo, List<Key> keys)
         implements TableScan<List<Stamp>> {

@@ -24,14 +24,15 @@ import org.jspecify.annotations.Nullable;
 public interface StorageEngine {
 
     /**
-     * The present incarnation. After a crash the shard takes a new one, so that a dot which was
-     * shown and then lost is never issued again, whether or not its incarnation was durable.
+     * Returns the shard's incarnation, a random id that is part of every dot. It changes after a
+     * crash, so a dot that was sent to a peer and then lost locally is never reissued, even if its
+     * incarnation was not durable.
      */
     long incarnation();
 
     /**
-     * The number of the last durable commit. It grows across restarts and crashes, and falls only
-     * if the shard's files are lost or restored from a copy. From any thread.
+     * Returns the number of the last durable commit. It increases across restarts and crashes, and
+     * decreases only if the shard's files are lost or restored from a copy. Thread-safe.
      */
     long lastCommitNumber();
 
@@ -39,24 +40,24 @@ public interface StorageEngine {
     long recoveredCommitNumber();
 
     /**
-     * Lets the shard go on under the incarnation with which it was shut down: nobody remembers a
-     * later life of it. Otherwise it takes a new one before it coordinates its first write, since
-     * the directory may have been put back from a copy, and would issue old dots again. After that
-     * write, or where there is no such incarnation, it changes nothing.
+     * Lets the shard keep the incarnation from its last clean shutdown. Call this once it is known
+     * that no peer has seen a later run of the node. Otherwise the shard takes a new incarnation
+     * before it coordinates its first write, because a restored directory would reissue old dots.
+     * The call has no effect after that write, or if there is no such incarnation.
      */
     void keepIncarnation();
 
     /**
-     * Reads what is held under the key: every update that has completed, and none that a crash
-     * could take back. (With durability {@code async}, what was acknowledged and not yet synced
-     * shows, too.) A read of a write that is then forgotten would let a later read go back in time.
+     * Reads the key's record. The result includes every completed update, and none that a crash
+     * could undo, because a later read could then return older data. With {@code async} durability,
+     * it also includes acknowledged updates that are not yet synced.
      */
     void read(Key key, Consumer<RecordLookup> listener);
 
     /**
-     * Reads as {@link #read} does, and brings it together with every hint kept here under the key,
-     * whatever its target: what a stand-in knows. It costs more than a read only where the shard
-     * keeps hints. Where a hint is damaged, or contradicts the record, the result is unverified.
+     * Like {@link #read}, but merges in this shard's hints for the key, for all targets. A fallback
+     * uses it to serve reads. It costs extra only if the shard has hints. The result is unverified
+     * if a hint is corrupt or contradicts the record.
      */
     void readWithHints(Key key, Consumer<RecordLookup> listener);
 
@@ -71,15 +72,15 @@ public interface StorageEngine {
     }
 
     /**
-     * Queues a commit: updates of slots that all differ, which are made together or not at all. It
-     * is acknowledged after the sync of the transaction that holds it (group commit, so that one
-     * sync serves all that waited while the last one ran).
+     * Queues updates of distinct slots that are applied atomically. They are acknowledged after
+     * their transaction is synced. One sync covers all updates that were queued during the previous
+     * sync (group commit).
      */
     void update(List<CommitStep> steps);
 
     /**
-     * Rejects the newest queued commit of the key that is no longer wanted, without waiting for the
-     * writer. Does nothing if the writer has already taken it.
+     * Rejects the key's newest queued commit whose caller has stopped waiting, without waiting for
+     * the writer thread. Does nothing if the writer has already dequeued it.
      */
     void dropAbandonedUpdate(Key key);
 
@@ -89,81 +90,80 @@ public interface StorageEngine {
     /** False only if the expiry index is empty, so that it need not be scanned. */
     boolean mayHaveExpiringValues();
 
-    /** Queues a step. Its result is whether no further step is needed. */
+    /**
+     * Queues one step of building a change index. The listener receives true if no further step is
+     * needed.
+     */
     void buildChangeIndex(ChangeIndexStep step, RegisterUpdateListener<Boolean> listener);
 
     /** The buckets that have had a change index since the shard was opened. */
     SortedSet<String> indexedBuckets();
 
-    /** Sets the only listener for changes, or removes it. */
+    /** Replaces the change listener. Null removes it. */
     void setChangeListener(@Nullable ChangeListener listener);
 
     /**
-     * The durable hints of each target that has any, sorted by target; kept in memory. From any
-     * thread.
+     * Returns the totals of durable hints for each target that has any, sorted by target.
+     * Thread-safe, and served from memory.
      */
     List<HintBacklog> hintBacklogs();
 
     /**
-     * What is owed, as far as it is durable: sorted, each with the number of the shard's commit
-     * that noted it last; kept in memory. From any thread.
+     * Returns the durable pending repairs, each with the number of the last commit that recorded
+     * it. Thread-safe, and served from memory.
      */
     SortedMap<PendingRepair, Long> pendingRepairs();
 
     /**
-     * Notes or settles what is owed, past all bounds of the queue.
+     * Records or clears pending repairs, bypassing the queue's limits.
      *
-     * @param onDurable called once it is durable, whether or not it changed anything; never if the
-     *     commit failed, after which it is to be asked again
+     * @param onDurable called once the change is durable, even if it had no effect; not called if
+     *     the commit fails, so the caller must retry
      */
     void updatePendingRepairs(PendingRepairChange change, Runnable onDurable);
 
     /**
-     * Queues an update of the cells of a partition. Whatever the engine's durability, nobody hears
-     * of it, nor reads what it changed, before that is synced.
+     * Queues an update of a partition's register rows. It is neither acknowledged nor visible to
+     * reads until it is synced, regardless of the durability setting.
      */
     <A> void updateRegisters(
             PartitionId partition, RegisterRowUpdate<A> update, RegisterUpdateListener<A> listener);
 
-    /**
-     * Reads the cell under a key and that of the key's partition, of one moment and as far as they
-     * are synced.
-     */
+    /** Atomically reads the synced versions of a key's register row and the partition-wide row. */
     void readRegister(Key key, RegisterReadListener listener);
 
     /**
-     * Whether the shard may have forgotten all that it ever held: it was made by this start of the
-     * process, or its metadata were damaged, and no {@link PendingRepairChange.AcknowledgeDataLoss}
-     * has become durable since.
+     * Whether the shard may have lost data: it is new, was restored or rolled back, or its metadata
+     * or commit log was corrupt. This stays true until a {@link
+     * PendingRepairChange.AcknowledgeDataLoss} is durable.
      */
     boolean mayHaveLostData();
 
     /**
-     * A node of a partition's Merkle trees as the last commit left it, never what is not yet
-     * committed. Hints are in no tree.
+     * Reads a node of a partition's Merkle trees as of the last commit. The trees exclude
+     * uncommitted updates and hints.
      *
-     * <p>The trees of a shard that started without a usable checkpoint, and of a partition where a
-     * record was found damaged, are not trusted until {@link #rehash} has gone through whatever is
-     * in doubt.
+     * <p>If the shard started without a usable checkpoint, or found a corrupt record, the affected
+     * leaves are untrusted until {@link #rehash} has recomputed them.
      *
      * @throws IllegalArgumentException if there is no such node
      */
     void readTreeNode(TreeQuery query, Consumer<@Nullable TreeView> listener);
 
     /**
-     * Makes one bounded step of computing leaves again from what is stored, between two commits.
-     * Updates that come between two steps are counted as ever.
+     * Recomputes a bounded number of Merkle leaves from the stored records, between two commits.
+     * Updates between steps are applied to the trees as usual.
      *
      * @throws IllegalArgumentException if there is no such partition or leaf
      */
     void rehash(Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener);
 
-    /** Counts and sizes as they are now; cheap enough to ask every second. */
+    /** Returns current counts and sizes. It is cheap enough to call every second. */
     StorageStatistics statistics();
 
     /**
-     * Takes no more updates, completes those queued, marks the directory as cleanly shut down and
-     * closes. The listener is called once all of that is durable.
+     * Stops accepting updates, completes the queued ones, records a clean shutdown and closes the
+     * store. The callback runs once all of that is durable.
      */
     void close(Runnable onClosed);
 }

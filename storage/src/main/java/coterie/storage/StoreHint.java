@@ -17,7 +17,10 @@ public record StoreHint(ReplicatedRecord record, boolean isQuorumHint) implement
         return new Merge(record, false).apply(current, dotSource);
     }
 
-    /** What has counted once stays counted. */
+    /**
+     * A hint that counted towards a quorum still counts after a merge, because it still contains
+     * the earlier write.
+     */
     @Override
     public boolean countsTowardsQuorum(boolean wasCounted) {
         return wasCounted || isQuorumHint;

@@ -17,7 +17,7 @@ public record StoreWriteAsHint(Update write) implements Update {
                 : new StoreHint(precedingRecord.toReplicated(), false);
     }
 
-    /** Nothing was written that could be kept. */
+    /** Reached only if the preceding write stored no record, so there is no hint to store. */
     @Override
     public Change apply(RecordLookup current, DotSource dotSource) {
         return Change.VersionMismatch.VERSION_MISMATCH;

@@ -24,11 +24,11 @@ public record StoredRecord(
     public StoredRecord {
         if (replicaCount < 1 || replicaCount > MAX_REPLICA_COUNT) {
             throw new IllegalArgumentException(
-                    "copies must be 1 to " + MAX_REPLICA_COUNT + ", but is " + replicaCount);
+                    "replicaCount must be 1 to " + MAX_REPLICA_COUNT + ", but is " + replicaCount);
         }
     }
 
-    /** The part that other replicas are told. */
+    /** Returns the part of the record that is sent to other replicas. */
     public ReplicatedRecord toReplicated() {
         return new ReplicatedRecord(siblings, replicaCount);
     }

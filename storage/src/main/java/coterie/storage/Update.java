@@ -26,36 +26,38 @@ public sealed interface Update
                 DiscardCorruptHint {
 
     /**
-     * What this comes to in a commit in which a write stands before it.
+     * Returns the update to apply, given the result of an earlier write in the same commit.
      *
-     * @param precedingRecord what the last such write stores, or null if there is none
+     * @param precedingRecord the record stored by the latest such write, or null if there is none
      */
     default Update resolve(@Nullable StoredRecord precedingRecord) {
         return this;
     }
 
     /**
-     * What is to be stored.
+     * Computes the change to store.
      *
-     * @param current what the replica holds now
-     * @param dotSource where a fresh dot comes from
+     * @param current the slot's current contents
+     * @param dotSource the source of new dots
      */
     Change apply(RecordLookup current, DotSource dotSource);
 
     /**
-     * On a hint: whether it counts towards a write's W afterwards.
+     * For an update of a hint, returns whether the resulting hint counts towards a write's W.
      *
-     * @param wasCounted whether it did before; false if there was none
+     * @param wasCounted whether the existing hint counted, or false if there was none
      */
     default boolean countsTowardsQuorum(boolean wasCounted) {
         return wasCounted;
     }
 
-    /** The bytes of the values that it brings. */
+    /** Returns the size of the values that this update carries. */
     default long sizeBytes() {
         return 0;
     }
 
-    /** Whether it may draw on the space that is reserved for deletes when the disk is full. */
+    /**
+     * Whether this update may use the disk space reserved for deletes when the disk is nearly full.
+     */
     boolean canUseReservedSpace();
 }

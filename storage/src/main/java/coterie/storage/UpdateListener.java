@@ -7,26 +7,30 @@ package coterie.storage;
 public interface UpdateListener {
 
     /**
-     * Whether anybody still waits: an update whose request has timed out before its turn is dropped
-     * unapplied. Unlike the others it is called by the writer, on whatever thread that has.
+     * Whether the caller is still waiting. An update whose request times out in the queue is
+     * dropped. Unlike the callbacks, this method is called on the writer thread.
      */
     default boolean isCallerWaiting() {
         return true;
     }
 
     /**
-     * The record is known and its transaction can only fail by a fault of the disk; it is not yet
-     * durable. A coordinator sends it to the other replicas now, while the disk syncs. If the disk
-     * does fail, the shard takes a new incarnation, so that the dot is never issued again. Called
-     * at most once, and only before {@link UpdateOutcome.Durable} or {@link UpdateOutcome.Failed}.
+     * Called when the new record has been computed but is not yet durable. Only a disk fault can
+     * fail the update from here on. A coordinator sends the record to the other replicas now, while
+     * the disk syncs. If the disk does fail, the shard takes a new incarnation, so that the dot is
+     * never reissued. Called at most once, and only before {@link UpdateOutcome.Durable} or {@link
+     * UpdateOutcome.Failed}.
      */
     default void onApplied(Change change) {}
 
-    /** False if {@link #onApplied} may be left out, which can spare the mailbox a wake-up. */
+    /**
+     * Returns false if {@link #onApplied} may be skipped, which can avoid waking the mailbox's
+     * thread.
+     */
     default boolean needsOnApplied() {
         return true;
     }
 
-    /** The last call, made exactly once while the process lives. */
+    /** Receives the final outcome. Called exactly once, unless the process dies first. */
     void onCompleted(UpdateOutcome outcome);
 }

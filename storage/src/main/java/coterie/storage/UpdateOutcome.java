@@ -6,7 +6,7 @@ public sealed interface UpdateOutcome {
     /** The update is durable, to the degree that the engine's durability setting guarantees. */
     record Durable(Change change) implements UpdateOutcome {}
 
-    /** The update's own rules rejected the write. Nothing changed. */
+    /** The write violates a rule such as the sibling limit. Nothing changed. */
     record InvalidWrite(Change.WriteRejection reason) implements UpdateOutcome {}
 
     /** The engine did not accept the update. Nothing changed. */
@@ -20,15 +20,15 @@ public sealed interface UpdateOutcome {
 
     /** The reason why the engine rejected an update. */
     enum Cause {
-        /** The queue of the writer is full. */
+        /** The writer's queue is full. */
         OVERLOADED,
-        /** Disk or map is full. */
+        /** The disk or LMDB's memory map is full. */
         FULL,
-        /** Nobody waited for it any more. */
+        /** The caller stopped waiting before the update was applied. */
         EXPIRED,
-        /** It contradicts what is held, which no correct history brings about. */
+        /** The update contradicts the stored record, which indicates corruption or a bug. */
         DIVERGED,
-        /** The engine is closed, or has stopped because its disk is damaged. */
+        /** The engine is closed, or has stopped after a disk failure. */
         CLOSED
     }
 }

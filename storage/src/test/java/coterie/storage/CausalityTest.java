@@ -23,7 +23,10 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Random histories of one key at several replicas, each step held against {@link ReplicaModel}. */
+/**
+ * Runs random operations on the replicas of one key, and checks each step against {@link
+ * ReplicaModel}.
+ */
 class CausalityTest {
 
     private static final int HISTORIES = 400;
@@ -57,7 +60,7 @@ class CausalityTest {
                         Set<Dot> dots = dots(siblings);
                         for (Dot dot : replica.state().seenDots()) {
                             assertThat(dots.contains(dot) || history.superseded.contains(dot))
-                                    .as("%s is held or was superseded", dot)
+                                    .as("%s is stored or was superseded", dot)
                                     .isTrue();
                         }
                     }
@@ -122,7 +125,9 @@ class CausalityTest {
         return out.toBytes();
     }
 
-    /** Clients and replicas of one key, and all that ever happened to them. */
+    /**
+     * A random sequence of operations on one key, with its clients, replicas and all past messages.
+     */
     private static final class History {
 
         private final SplittableRandom random;
@@ -179,7 +184,9 @@ class CausalityTest {
                             new byte[] {(byte) (valueCounter >>> 8), (byte) valueCounter++});
         }
 
-        /** A context covers exactly what the model says. */
+        /**
+         * Checks that the siblings and contexts contain exactly the dots that the model predicts.
+         */
         void check() {
             for (ReplicaModel replica : replicas) {
                 State state = replica.state();

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link StorageEngine} promises of contexts that have grown long. */
+/**
+ * Contract tests for pruning long causal contexts, which every {@link StorageEngine} must pass. A
+ * context entry is <em>prunable</em> if its actor has no current sibling.
+ */
 public abstract class ContextPruningContract {
 
     private static final Key KEY = key("k");
@@ -28,7 +31,7 @@ public abstract class ContextPruningContract {
     private EngineHarness harness;
     private EngineProbe probe;
 
-    /** Makes an empty shard and opens it. */
+    /** Creates and opens an empty shard. */
     protected abstract EngineHarness open(Bounds bounds);
 
     @BeforeEach
@@ -46,7 +49,9 @@ public abstract class ContextPruningContract {
         return new Dot(new Actor(actor, 1), 7);
     }
 
-    /** A context of so many actors, of which the last alone has a value. */
+    /**
+     * Returns a context with the given number of actors, and one value written by the last actor.
+     */
     private static Siblings siblingsWithActorCount(int actors) {
         List<Dot> vector = new ArrayList<>();
         for (int actor = 1; actor <= actors; actor++) {
@@ -153,7 +158,8 @@ public abstract class ContextPruningContract {
         TombstoneScan.Entry candidate = mergeAndGetCandidate(20);
         Dot newDot = new Dot(new Actor(3, 1), 9);
         CausalContext context = siblingsWithActorCount(20).context().withAllUpTo(newDot);
-        Siblings later = Siblings.of(context, List.of(new Sibling(newDot, 2_000, value("again"))));
+        Siblings later =
+                Siblings.of(context, List.of(new Sibling(newDot, 2_000, value("new value"))));
         probe.store(KEY, new Merge(new ReplicatedRecord(later, 3), false));
 
         probe.apply(

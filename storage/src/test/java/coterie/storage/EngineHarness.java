@@ -8,70 +8,67 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One storage engine under test, with its mailbox and its disk. Used on the test's thread alone.
+ * A storage engine under test, with its mailbox (callback executor) and its disk. Use it only on
+ * the test's thread.
  */
 public interface EngineHarness extends AutoCloseable {
 
-    /** How many partitions every engine under test has: keys of both are in every test. */
+    /** Only two partitions, so that a few keys are enough to cover both. */
     Partitioner PARTITIONER = new Partitioner(2);
 
     /**
-     * How small the engine is made.
+     * The engine's resource limits.
      *
-     * @param queuedUpdates the most updates that wait for the writer
-     * @param capacityBytes at least so much fits on the disk, and at most some times as much
-     * @param hintBytes the most that the hints of a target may weigh
+     * @param queuedUpdates the capacity of the writer's queue
+     * @param capacityBytes the minimum disk capacity; the actual capacity may be a few times larger
+     * @param hintBytes the maximum size of the hints for one target node
      */
     record Bounds(int queuedUpdates, long capacityBytes, long hintBytes) {
 
-        /** For tests that never come near them. */
+        /** For tests that must not reach any limit. */
         public static final Bounds GENEROUS = new Bounds(4_096, 64L << 20, 16L << 20);
     }
 
-    /** The engine that is open now. */
+    /** Returns the current engine, which a restart or crash replaces. */
     StorageEngine engine();
 
-    /**
-     * Runs what the mailbox holds, and what comes, until the condition holds; fails when that takes
-     * for ever.
-     */
+    /** Runs mailbox tasks until the condition holds, and fails on a timeout. */
     void runUntil(BooleanSupplier condition);
 
     /** Whether the caller runs inside a task of the mailbox. */
     boolean isOnMailbox();
 
-    /** Runs the task while the writer cannot begin with whatever it queues. */
+    /**
+     * Runs the task with the writer blocked, so that the task's updates accumulate in the queue.
+     */
     void withWriterBlocked(Runnable task);
 
     /** Closes the engine cleanly and opens it again. */
     void restart();
 
-    /**
-     * Ends the engine as {@code kill -9} does and opens it again. What completed is there
-     * afterwards.
-     */
+    /** Stops the engine as {@code kill -9} would, and reopens it. Completed updates survive. */
     void crash();
 
-    /** Damages the stored record of the key, so that its checksum fails. */
+    /** Corrupts the key's stored record, so that its checksum fails. */
     void corruptRecord(Key key);
 
-    /** Damages the hint for a node under the key, so that a checksum fails. */
+    /** Corrupts the hint for the target and key, so that its checksum fails. */
     void corruptHint(NodeId target, Key key);
 
-    /** Damages the row of a node's hint in the order of hints. */
+    /** Corrupts a hint's row in the index that orders hints by age. */
     void corruptHintOrderRow(NodeId target, long order);
 
     /**
-     * Damages a cell of a partition, so that its checksum fails.
+     * Corrupts a register row, so that its checksum fails.
      *
-     * @param key under which it stands, or null for the partition's own
+     * @param key the row's key, or null for the partition-wide row
      */
     void corruptRegisterRow(PartitionId partition, @Nullable Key key);
 
-    /** Sets this node's wall clock, which stands at 0 before. */
+    /** Sets the node's wall clock, which starts at 0. */
     void setWallMillis(long millis);
 
-    /** Gives the disk more room than any test needs. May restart the engine. */
+    /** Makes the disk larger than any test needs. May restart the engine. */
     void expandDisk();
 
     @Override

@@ -18,10 +18,13 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Asks an engine as a replica would, and checks at every callback what holds of all callbacks. */
+/**
+ * A blocking test client for a storage engine. It checks that an update's callbacks run in order,
+ * on the mailbox, and not inside the submitting call.
+ */
 public final class EngineProbe {
 
-    /** Limits beyond what a test writes. */
+    /** Limits that tests do not reach. */
     public static final SiblingLimits LIMITS = new SiblingLimits(100, 1 << 20);
 
     private final EngineHarness harness;
@@ -30,7 +33,7 @@ public final class EngineProbe {
         this.harness = harness;
     }
 
-    /** A key of a bucket. */
+    /** Returns a key in the bucket {@code b}. */
     public static Key key(String text) {
         return Key.of("b", text.getBytes(StandardCharsets.UTF_8));
     }
@@ -68,7 +71,7 @@ public final class EngineProbe {
         return listener;
     }
 
-    /** Queues a write that is kept for some other nodes in the same commit. */
+    /** Queues one commit that writes the value and stores a hint for each target. */
     RecordingListener sendWriteWithHints(Key key, String text, NodeId... targets) {
         List<Slot> slots = new ArrayList<>(List.of(new Slot.LocalReplica(key)));
         List<Update> updates = new ArrayList<>(List.of(write(CausalContext.EMPTY, text)));
@@ -79,7 +82,6 @@ public final class EngineProbe {
         return sendAsOneCommit(slots, updates).getFirst();
     }
 
-    /** Queues one commit. */
     List<RecordingListener> sendAsOneCommit(
             List<? extends Slot> slots, List<? extends Update> updates) {
         List<RecordingListener> listeners = new ArrayList<>();
@@ -94,7 +96,7 @@ public final class EngineProbe {
         return listeners;
     }
 
-    /** Makes the update durable, or fails, and says what it decided. */
+    /** Runs the update, asserts that it becomes durable, and returns its result. */
     Change apply(Slot slot, Update update) {
         UpdateOutcome outcome = awaitOutcome(send(slot, update));
         assertThat(outcome).isInstanceOf(UpdateOutcome.Durable.class);
@@ -105,7 +107,7 @@ public final class EngineProbe {
         return apply(new Slot.LocalReplica(key), update);
     }
 
-    /** Waits until it is durable. */
+    /** Applies the change, and waits until it is durable. */
     void updatePendingRepairs(PendingRepairChange change) {
         List<Boolean> durable = new ArrayList<>();
         harness.engine().updatePendingRepairs(change, () -> durable.add(harness.isOnMailbox()));
@@ -120,7 +122,7 @@ public final class EngineProbe {
         return results.getFirst();
     }
 
-    /** All hints of a target, in pages. */
+    /** Returns all hints for the target, reading page by page. */
     List<HintScan.Entry> hints(NodeId target, int maxHints, long maxBytes) {
         return readAllPages(maxHints, 0L, after -> new HintScan(target, after, maxHints, maxBytes));
     }
@@ -129,7 +131,7 @@ public final class EngineProbe {
         return hints(target, 100, 1 << 20);
     }
 
-    /** All records of a partition that hold nothing but tombstones, in pages. */
+    /** Returns all purge candidates of the partition, reading page by page. */
     List<TombstoneScan.Entry> tombstones(PartitionId partition, int maxRecords) {
         return readAllPages(
                 maxRecords, null, (Key after) -> new TombstoneScan(partition, after, maxRecords));
@@ -144,12 +146,12 @@ public final class EngineProbe {
         return listener.outcome();
     }
 
-    /** Makes the update durable, or fails. */
+    /** Runs the update, and returns the record that it stored. */
     StoredRecord store(Key key, Update update) {
         return awaitStored(send(key, update));
     }
 
-    /** Waits until a record is durable, or fails. */
+    /** Waits for the update, and asserts that it durably stored a record. */
     StoredRecord awaitStored(RecordingListener listener) {
         UpdateOutcome outcome = awaitOutcome(listener);
         assertThat(outcome).isInstanceOf(UpdateOutcome.Durable.class);
@@ -181,7 +183,7 @@ public final class EngineProbe {
         return results.getFirst();
     }
 
-    /** The entries of all pages, none of which may have more than the limit. */
+    /** Returns the entries of all pages, and asserts that no page exceeds the limit. */
     <E, C> List<E> readAllPages(
             int limit, @Nullable C from, Function<C, TableScan<Page<E, C>>> scanAfter) {
         List<E> entries = new ArrayList<>();
@@ -195,13 +197,13 @@ public final class EngineProbe {
         return entries;
     }
 
-    /** All entries of a partition, in steps. */
+    /** Returns all records of the partition, reading page by page. */
     List<Scan.Entry> scanAll(PartitionId partition, int maxRecords, long maxBytes) {
         return readAllPages(
                 maxRecords, null, (Key after) -> new Scan(partition, after, maxRecords, maxBytes));
     }
 
-    /** All live keys of a bucket in a partition, in steps. */
+    /** Returns the bucket's live keys in the partition, reading page by page. */
     List<byte[]> listAll(
             PartitionId partition,
             String bucket,
@@ -212,7 +214,7 @@ public final class EngineProbe {
                 limit, from, after -> new Listing(partition, bucket, prefix, after, limit));
     }
 
-    /** What one update's listener heard. */
+    /** Records the callbacks of one update. */
     final class RecordingListener implements UpdateListener {
         private final BooleanSupplier isCallerWaiting;
         private boolean isSubmitting;
@@ -231,7 +233,7 @@ public final class EngineProbe {
         @Override
         public void onApplied(Change change) {
             assertCallbackRules();
-            assertThat(appliedChange).as("what was merged before").isNull();
+            assertThat(appliedChange).as("an earlier onApplied call").isNull();
             assertThat(change).isNotInstanceOf(Change.WriteRejection.class);
             appliedChange = change;
         }
@@ -245,7 +247,7 @@ public final class EngineProbe {
                 case UpdateOutcome.Failed _ -> {}
                 case UpdateOutcome.InvalidWrite _, UpdateOutcome.Rejected _ ->
                         assertThat(appliedChange)
-                                .as("what was merged of a refused update")
+                                .as("onApplied call for a rejected update")
                                 .isNull();
             }
             outcome = finalOutcome;

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * What every {@link StorageEngine} promises of the bounds of hints, and of the steps in which they
- * are read.
+ * Contract tests for the size limits and paging of hints, which every {@link StorageEngine} must
+ * pass. A <em>quorum hint</em> is one that counts towards a write's W.
  */
 public abstract class HintBoundContract {
 
@@ -38,7 +38,7 @@ public abstract class HintBoundContract {
     private EngineHarness harness;
     private EngineProbe probe;
 
-    /** Makes an empty shard and opens it. */
+    /** Creates and opens an empty shard. */
     protected abstract EngineHarness open(Bounds bounds);
 
     @BeforeEach

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link StorageEngine} promises of hints. */
+/**
+ * Contract tests for storing hints, which every {@link StorageEngine} must pass. A <em>quorum
+ * hint</em>, or <em>counted</em> hint, is one that counts towards a write's W.
+ */
 public abstract class HintContract {
 
     private static final Key KEY = key("k");
@@ -32,7 +35,7 @@ public abstract class HintContract {
     private EngineHarness harness;
     private EngineProbe probe;
 
-    /** Makes an empty shard and opens it. */
+    /** Creates and opens an empty shard. */
     protected abstract EngineHarness open(Bounds bounds);
 
     @BeforeEach
@@ -243,7 +246,7 @@ public abstract class HintContract {
         assertThat(mergedLookup.siblings().values()).hasSize(2);
         assertThat(mergedLookup.verified()).isTrue();
 
-        StoredRecord localRecord = probe.store(KEY, write(null, "own"));
+        StoredRecord localRecord = probe.store(KEY, write(null, "local"));
         assertThat(probe.readWithHints(KEY).siblings().values()).hasSize(3);
         assertThat(probe.readExisting(KEY)).isEqualTo(localRecord);
         assertThat(probe.readWithHints(key("other"))).isEqualTo(RecordLookup.Missing.MISSING);

@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** A write where the last one wins, and the clock that gives it its time. */
+/** Tests last-write-wins writes, and the {@link HybridClock} that timestamps them. */
 class LastWriteWinsUpdateTest {
 
     private static final SiblingLimits ONE_SIBLING_LIMIT = new SiblingLimits(1, 10);

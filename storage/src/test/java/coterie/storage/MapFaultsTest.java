@@ -26,7 +26,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Each rule of maps has a schedule that holds with the rule, and fails when its fault is planted.
+ * Shows that each safety rule of maps is needed. Each scenario passes normally, and fails when a
+ * fault that breaks the rule is injected. A counter keeps one <em>total</em> for each actor, and
+ * <em>folding</em> sums the totals that can no longer change.
  */
 class MapFaultsTest {
 
@@ -51,7 +53,7 @@ class MapFaultsTest {
         FOLD_ISSUES_NEW_DOT(FaultScenario::aDeleteIsConcurrentWithAFold),
         DIGEST_IGNORES_FOLD(FaultScenario::foldThatKeepsAllDotsStillChangesTheDigest);
 
-        @SuppressWarnings("ImmutableEnumChecker") // a method reference
+        @SuppressWarnings("ImmutableEnumChecker") // the method references are stateless
         private final Consumer<FaultScenario> scenario;
 
         Fault(Consumer<FaultScenario> scenario) {
@@ -87,7 +89,10 @@ class MapFaultsTest {
             mergeAll(a, b, c);
         }
 
-        /** Lists, waits for the proof, and returns what the replicas name. */
+        /**
+         * Lists each replica's candidates, delivers the hints, and returns the totals that are
+         * unchanged on all replicas.
+         */
         private List<CounterSubtotalVersion> totalsAllReplicasCanFold(long millis) {
             List<MapReplica> consulted =
                     fault == Fault.FOLDS_WITHOUT_AGREEMENT ? List.of(a) : List.of(a, b, c);
@@ -128,7 +133,10 @@ class MapFaultsTest {
             assertThat(List.of(b.siblings(), c.siblings())).containsOnly(a.siblings());
         }
 
-        /** Returns what a replica has sent before it crashed without syncing it. */
+        /**
+         * Returns the state that the replica sent to its peers, and then lost in a crash before its
+         * sync.
+         */
         private Siblings incrementAndCrash(MapReplica replica, long amount) {
             RecordLookup synced = replica.current;
             replica.increment("", amount);

@@ -11,7 +11,7 @@ import java.math.BigInteger;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One replica of one map, with the real updates but without an engine. */
+/** An in-memory replica of one map, which applies real updates without a storage engine. */
 final class MapReplica implements DotSource {
 
     static final long NOW_MILLIS = 1_800_000_000_000L;
@@ -21,7 +21,9 @@ final class MapReplica implements DotSource {
     private long incarnation;
     private long counter;
 
-    /** Its dots sort by this number. */
+    /**
+     * @param number determines how this replica's dots sort relative to those of other replicas
+     */
     MapReplica(int number) {
         incarnation = number * 1_000_000L;
     }
@@ -70,7 +72,7 @@ final class MapReplica implements DotSource {
         return apply(new MapWrite(update, readSiblings, context, wallMillis, 3, NOW_MILLIS));
     }
 
-    /** Its removals find what this replica has. */
+    /** Applies an update whose removals are based on this replica's current state. */
     Change update(MapUpdate update) {
         return update(update, siblings(), null);
     }

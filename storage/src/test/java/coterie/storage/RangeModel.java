@@ -14,7 +14,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** Compares range scans of records and cells with a sorted map. */
+/** Compares range scans of records and register rows with a sorted map. */
 final class RangeModel {
 
     private static final List<String> BUCKETS = List.of("a", "a@", "~a@");

@@ -27,13 +27,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What every {@link StorageEngine} promises of cells. */
+/**
+ * Contract tests for register rows, the stored state of strong keys, which every {@link
+ * StorageEngine} must pass.
+ */
 public abstract class RegisterRowContract {
 
     private static final Key KEY = EngineProbe.key("k");
     private static final PartitionId PARTITION = PARTITIONER.of(KEY);
 
-    /** Some keys of the same partition, in the order of their names. */
+    /** Keys in {@link #PARTITION}, sorted by name. */
     private static final List<Key> KEYS =
             IntStream.range(100, 200)
                     .mapToObj(i -> EngineProbe.key("k" + i))
@@ -45,7 +48,7 @@ public abstract class RegisterRowContract {
     private RegisterRowProbe probe;
     private int appliedCount;
 
-    /** Makes an empty shard and opens it. */
+    /** Creates and opens an empty shard. */
     protected abstract EngineHarness open(Bounds bounds);
 
     @BeforeEach
@@ -143,7 +146,7 @@ public abstract class RegisterRowContract {
     void registerRowsAndRecordsAreIndependent() {
         EngineProbe recordProbe = new EngineProbe(harness);
         StoredRecord record = recordProbe.store(KEY, EngineProbe.write(null, "v"));
-        probe.update(PARTITION, put(KEYS.getFirst(), "cell"));
+        probe.update(PARTITION, put(KEYS.getFirst(), "register"));
 
         assertThat(probe.read(KEY)).containsExactly(MISSING, MISSING);
         assertThat(listedKeys()).containsExactly(name(KEYS.getFirst()));
@@ -157,10 +160,10 @@ public abstract class RegisterRowContract {
 
     @Test
     void corruptRowIsReportedAndRepairedByOverwriting() {
-        putPartitionRow("own");
+        putPartitionRow("partition state");
         probe.update(PARTITION, put(KEY, "one"));
         harness.corruptRegisterRow(PARTITION, KEY);
-        assertThat(probe.read(KEY)).containsExactly("own", CORRUPT);
+        assertThat(probe.read(KEY)).containsExactly("partition state", CORRUPT);
         assertThat(probe.scanAll(PARTITION, 10, 1 << 20))
                 .singleElement()
                 .isEqualTo(new RegisterRowScan.Entry(KEY, RegisterRow.Corrupt.CORRUPT));
@@ -170,9 +173,9 @@ public abstract class RegisterRowContract {
         assertThat(probe.update(PARTITION, put(KEY, "two"))).isEqualTo(CORRUPT);
         harness.corruptRegisterRow(PARTITION, null);
         assertThat(probe.read(KEY)).containsExactly(CORRUPT, "two");
-        assertThat(putPartitionRow("again")).isEqualTo(CORRUPT);
+        assertThat(putPartitionRow("repaired")).isEqualTo(CORRUPT);
         harness.crash();
-        assertThat(probe.read(KEY)).containsExactly("again", "two");
+        assertThat(probe.read(KEY)).containsExactly("repaired", "two");
         assertThat(listedKeys()).containsExactly(name(KEY));
     }
 
@@ -266,15 +269,16 @@ public abstract class RegisterRowContract {
 
     @Test
     void listingPageIncludesRowsAndRespectsTheByteLimit() {
-        putPartitionRow("own");
-        KEYS.forEach(key -> probe.update(PARTITION, put(key, "of " + name(key))));
+        putPartitionRow("partition state");
+        KEYS.forEach(key -> probe.update(PARTITION, put(key, "value of " + name(key))));
         Listing keys = new Listing(PARTITION, KEY.bucket(), new byte[0], null, KEYS.size());
 
         RegisterListing.Result fullPage = probe.scan(new RegisterListing(keys, 1 << 20));
-        assertThat(text(fullPage.partitionRow())).isEqualTo("own");
+        assertThat(text(fullPage.partitionRow())).isEqualTo("partition state");
         assertThat(fullPage.page().entries())
                 .extracting(entry -> text(entry.row()))
-                .containsExactlyElementsOf(KEYS.stream().map(key -> "of " + name(key)).toList());
+                .containsExactlyElementsOf(
+                        KEYS.stream().map(key -> "value of " + name(key)).toList());
         assertThat(fullPage.page().resumeAfter()).isNull();
 
         RegisterListing.Result smallPage = probe.scan(new RegisterListing(keys, 1));
@@ -284,7 +288,7 @@ public abstract class RegisterRowContract {
 
     @Test
     void pagedScanReturnsEveryKeyRowOfThePartition() {
-        putPartitionRow("own");
+        putPartitionRow("partition state");
         for (int i = 0; i < 30; i++) {
             Key key = EngineProbe.key("s" + i);
             probe.update(PARTITIONER.of(key), put(key, "v" + i));
@@ -358,7 +362,7 @@ public abstract class RegisterRowContract {
                 .isTrue();
     }
 
-    /** Fills a bucket's cell of the key. */
+    /** Returns an update that writes a 100 KB row in the numbered bucket. */
     private RegisterRowUpdate<Boolean> largeUpdate(int bucket, boolean canUseReservedSpace) {
         byte[] content = new byte[100_000];
         Key key =

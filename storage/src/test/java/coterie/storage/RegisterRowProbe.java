@@ -11,11 +11,14 @@ import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Asks an engine for cells that hold texts, and checks at every callback what holds of all. */
+/**
+ * A blocking test client for an engine's register rows, with strings as contents. It checks that
+ * each callback runs once, on the mailbox, and not inside the submitting call.
+ */
 public final class RegisterRowProbe {
 
     public static final String MISSING = "(missing)";
-    public static final String CORRUPT = "(damaged)";
+    public static final String CORRUPT = "(corrupt)";
 
     private final EngineHarness harness;
 
@@ -27,7 +30,7 @@ public final class RegisterRowProbe {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** What stands in a cell, told in a text. */
+    /** Returns the row's content as a string, or {@link #MISSING} or {@link #CORRUPT}. */
     public static String text(RegisterRow row) {
         return switch (row) {
             case RegisterRow.Missing _ -> MISSING;
@@ -36,7 +39,7 @@ public final class RegisterRowProbe {
         };
     }
 
-    /** An update as a function, which brings so many bytes. */
+    /** An update that runs a function, and declares the given size. */
     public record FunctionUpdate<A>(
             Function<RegisterRows, A> function, long sizeBytes, boolean canUseReservedSpace)
             implements RegisterRowUpdate<A> {
@@ -46,7 +49,7 @@ public final class RegisterRowProbe {
         }
     }
 
-    /** Overwrites a listed cell and returns what it held. */
+    /** Writes a row that appears in listings, and returns its previous content. */
     public static Function<RegisterRows, String> put(Key key, String text) {
         return rows -> {
             String before = text(rows.get(key));
@@ -55,7 +58,7 @@ public final class RegisterRowProbe {
         };
     }
 
-    /** Empties a cell and returns what it held. */
+    /** Removes a row, and returns its previous content. */
     public static Function<RegisterRows, String> remove(Key key) {
         return rows -> {
             String before = text(rows.get(key));
@@ -64,7 +67,7 @@ public final class RegisterRowProbe {
         };
     }
 
-    /** Returns what a cell holds. */
+    /** Returns a row's content without changing it. */
     public static Function<RegisterRows, String> readRow(Key key) {
         return rows -> text(rows.get(key));
     }
@@ -84,7 +87,7 @@ public final class RegisterRowProbe {
         return listener;
     }
 
-    /** Makes the update durable, or fails, and says what it returned. */
+    /** Runs the update, asserts that it becomes durable, and returns its result. */
     public <A> A update(PartitionId partition, Function<RegisterRows, A> function) {
         return awaitResult(send(partition, function));
     }
@@ -105,7 +108,7 @@ public final class RegisterRowProbe {
         return Objects.requireNonNull(listener.failure);
     }
 
-    /** What is read of the partition's own cell and of the key's. */
+    /** Returns the contents of the partition-wide row and the key's row, in that order. */
     public List<String> read(Key key) {
         List<String> texts = new ArrayList<>();
         harness.engine()
@@ -121,7 +124,7 @@ public final class RegisterRowProbe {
         return new EngineProbe(harness).scan(scan);
     }
 
-    /** All cells under the keys of a partition, in steps. */
+    /** Returns the rows of all keys in the partition, reading page by page. */
     public List<RegisterRowScan.Entry> scanAll(PartitionId partition, int maxRows, long maxBytes) {
         return new EngineProbe(harness)
                 .readAllPages(
@@ -130,7 +133,7 @@ public final class RegisterRowProbe {
                         (Key after) -> new RegisterRowScan(partition, after, maxRows, maxBytes));
     }
 
-    /** All listed keys of a bucket with a prefix in a partition, in steps. */
+    /** Returns the partition's listed keys with the bucket and prefix, reading page by page. */
     public List<String> listAll(PartitionId partition, String bucket, String prefix, int limit) {
         List<String> keys = new ArrayList<>();
         byte[] after = null;
@@ -147,7 +150,7 @@ public final class RegisterRowProbe {
         return keys;
     }
 
-    /** What the listener of one update heard. */
+    /** Records the outcome of one update. */
     public final class RecordingRowListener<A> implements RegisterUpdateListener<A> {
 
         private final boolean isCallerWaiting;
@@ -180,8 +183,8 @@ public final class RegisterRowProbe {
 
         private void assertCallbackRules() {
             assertThat(harness.isOnMailbox()).as("on the mailbox").isTrue();
-            assertThat(isSubmitting).as("inside change()").isFalse();
-            assertThat(isCompleted()).as("heard before").isFalse();
+            assertThat(isSubmitting).as("called inside updateRegisters()").isFalse();
+            assertThat(isCompleted()).as("already completed").isFalse();
         }
 
         public boolean isCompleted() {

@@ -14,24 +14,21 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica of one key twice: as it is built, and as a model that keeps every dot it was ever
- * told of in a plain set. The model has neither vectors nor gaps, so nothing can go wrong with them
- * there.
+ * A replica of one key that runs the real implementation next to a reference model. The model keeps
+ * every dot that it has seen in a plain set, so it cannot share bugs with the compact vector clock
+ * representation.
  */
 final class ReplicaModel implements DotSource {
 
     private static final SiblingLimits UNLIMITED =
             new SiblingLimits(Integer.MAX_VALUE, Long.MAX_VALUE);
 
-    /**
-     * What a client, a message or a replica knows: the real thing, and the set of dots it stands
-     * for.
-     */
+    /** A real causal context, together with the set of dots that it should cover. */
     record ModelContext(CausalContext context, Set<Dot> dots) {
         static final ModelContext EMPTY = new ModelContext(CausalContext.EMPTY, Set.of());
     }
 
-    /** All of a replica's state, or of a message that carries it. */
+    /** The complete state of a replica, which also serves as a replication message. */
     record State(RecordLookup current, Set<Dot> seenDots, Set<Dot> siblingDots, long sequence) {
         static final State NEW = new State(RecordLookup.Missing.MISSING, Set.of(), Set.of(), 0);
 
@@ -60,12 +57,12 @@ final class ReplicaModel implements DotSource {
     }
 
     /**
-     * A client's write.
+     * Applies a client's write.
      *
-     * @param clientContext what the client has seen, or null for no context
-     * @param superseded collects what some client has covered
-     * @param written collects what was written
-     * @return what the client may claim now
+     * @param clientContext the client's context, or null
+     * @param superseded collects the dots that writes have superseded
+     * @param written collects the written siblings
+     * @return the client's new context
      */
     ModelContext write(
             @Nullable ModelContext clientContext,
@@ -127,9 +124,9 @@ final class ReplicaModel implements DotSource {
                     case Change.Store store -> store.record();
                     case Change.Unchanged keep -> keep.record();
                     case Change.Remove _, Change.VersionMismatch _, Change.HintDropped _ ->
-                            throw new AssertionError("no merge does so");
+                            throw new AssertionError("unexpected result of a merge");
                     case Change.WriteRejection rejection ->
-                            throw new AssertionError("refused: " + rejection);
+                            throw new AssertionError("rejected:" + rejection);
                 };
         setState(
                 new RecordLookup.Found(record),
@@ -145,14 +142,14 @@ final class ReplicaModel implements DotSource {
         synced = state;
     }
 
-    /** Forgets what was not synced, and goes on under a new incarnation. */
+    /** Loses the unsynced state, and continues under a new incarnation. */
     void crash() {
         state = synced;
         sequence = synced.sequence();
         renewIncarnation();
     }
 
-    /** The disk damages the record; the sequence and the incarnation stay. */
+    /** Simulates corruption of the record. The dot counter and the incarnation are unaffected. */
     void corruptRecord() {
         setState(RecordLookup.Corrupt.CORRUPT, Set.of(), Set.of());
         sync();
@@ -176,7 +173,7 @@ final class ReplicaModel implements DotSource {
 
     @Override
     public long nextCounter() {
-        // The shard's other keys take dots of the same sequence.
+        // Skip some counters, as writes to the shard's other keys would.
         sequence += 1 + random.nextInt(3);
         return sequence;
     }

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link StorageEngine} promises of what is owed, of tombstones, and of its start. */
+/**
+ * Contract tests for pending repairs, the tombstone index and the data-loss flag, which every
+ * {@link StorageEngine} must pass.
+ */
 public abstract class SideTableContract {
 
     private static final Key KEY = key("k");
@@ -36,7 +39,7 @@ public abstract class SideTableContract {
     private EngineHarness harness;
     private EngineProbe probe;
 
-    /** Makes an empty shard and opens it. */
+    /** Creates and opens an empty shard. */
     protected abstract EngineHarness open(Bounds bounds);
 
     @BeforeEach
@@ -261,7 +264,7 @@ public abstract class SideTableContract {
         List<EngineProbe.RecordingListener> listeners = new ArrayList<>();
         harness.withWriterBlocked(() -> {
             listeners.add(probe.send(KEY, new Purge(ExpectedVersion.of(KEY, deleted))));
-            listeners.add(probe.send(KEY, write(null, "anew")));
+            listeners.add(probe.send(KEY, write(null, "recreated")));
         });
         listeners.forEach(probe::awaitOutcome);
 

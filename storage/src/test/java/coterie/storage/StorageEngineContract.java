@@ -23,7 +23,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link StorageEngine} promises of updates, restarts and bounds. */
+/**
+ * Contract tests for updates, restarts and resource limits, which every {@link StorageEngine} must
+ * pass.
+ */
 public abstract class StorageEngineContract {
 
     private static final Key KEY = key("k");
@@ -31,7 +34,7 @@ public abstract class StorageEngineContract {
     private EngineHarness harness;
     private EngineProbe probe;
 
-    /** Makes an empty shard and opens it. */
+    /** Creates and opens an empty shard. */
     protected abstract EngineHarness open(Bounds bounds);
 
     @BeforeEach
@@ -236,7 +239,10 @@ public abstract class StorageEngineContract {
         assertThat(next.counter()).isGreaterThan(last.counter());
     }
 
-    /** The directory may be a copy of which a later state has issued dots. */
+    /**
+     * The directory may have been restored from an older copy, so the old incarnation could reissue
+     * dots.
+     */
     @Test
     void firstWriteAfterRestartRenewsTheIncarnationUnlessItWasKept() {
         StoredRecord stored = probe.store(KEY, write(null, "v"));
@@ -283,7 +289,9 @@ public abstract class StorageEngineContract {
 
         probe.store(
                 KEY,
-                merge(peerSiblings(incarnation, 1_000_000, "of a folder that was copied back")));
+                merge(
+                        peerSiblings(
+                                incarnation, 1_000_000, "lost when the directory was restored")));
 
         long renewed = harness.engine().incarnation();
         assertThat(renewed).isNotEqualTo(incarnation);
@@ -334,7 +342,7 @@ public abstract class StorageEngineContract {
                 assertThat(probe.read(key("k" + i))).isEqualTo(RecordLookup.Missing.MISSING);
             }
         }
-        probe.store(KEY, write(null, "room again"));
+        probe.store(KEY, write(null, "after the overload"));
     }
 
     @Test

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link StorageEngine} promises of scans, listings and damaged records. */
+/**
+ * Contract tests for scans, listings and corrupt records, which every {@link StorageEngine} must
+ * pass.
+ */
 public abstract class StorageReadContract {
 
     private static final Key KEY = key("k");
@@ -34,7 +37,7 @@ public abstract class StorageReadContract {
     private EngineHarness harness;
     private EngineProbe probe;
 
-    /** Makes an empty shard and opens it. */
+    /** Creates and opens an empty shard. */
     protected abstract EngineHarness open(EngineHarness.Bounds bounds);
 
     @BeforeEach
@@ -190,7 +193,7 @@ public abstract class StorageReadContract {
             assertThat(listKeys("b", NO_PREFIX, null, limit)).isEqualTo(names);
         }
         assertThat(listKeys("b.", NO_PREFIX, null, 10)).containsExactly("x");
-        assertThat(listKeys("nobody", NO_PREFIX, null, 10)).isEmpty();
+        assertThat(listKeys("missing", NO_PREFIX, null, 10)).isEmpty();
     }
 
     @Test
@@ -263,7 +266,7 @@ public abstract class StorageReadContract {
         assertThat(entries.stream().filter(entry -> entry.lookup() instanceof RecordLookup.Corrupt))
                 .hasSize(1);
         assertThat(listKeys("b", NO_PREFIX, null, 10))
-                .as("a damaged record is listed: nobody has said that its key was deleted")
+                .as("a corrupt record is listed, because its key may be live")
                 .hasSize(100);
         assertThat(harness.engine().statistics().corruptRecords()).isPositive();
     }

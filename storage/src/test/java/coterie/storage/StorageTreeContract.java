@@ -25,7 +25,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link StorageEngine} promises of its Merkle trees. */
+/**
+ * Contract tests for Merkle trees, which every {@link StorageEngine} must pass. A tree is
+ * <em>trusted</em> if it is known to match the stored records.
+ */
 public abstract class StorageTreeContract {
 
     private static final Key KEY = key("k");
@@ -36,7 +39,7 @@ public abstract class StorageTreeContract {
     private EngineProbe probe;
     private TreeProbe treeProbe;
 
-    /** Makes an empty shard and opens it. */
+    /** Creates and opens an empty shard. */
     protected abstract EngineHarness open(EngineHarness.Bounds bounds);
 
     @BeforeEach
@@ -155,7 +158,9 @@ public abstract class StorageTreeContract {
 
         harness.restart();
 
-        assertThat(treeProbe.rehash(firstHalfRehash).records()).as("known from before").isZero();
+        assertThat(treeProbe.rehash(firstHalfRehash).records())
+                .as("already rehashed before the restart")
+                .isZero();
         treeProbe.rehashEverything();
         treeProbe.checkAgainstScans();
     }
@@ -217,7 +222,7 @@ public abstract class StorageTreeContract {
 
     @Test
     void overwritingACorruptRecordMakesItsTreeUntrusted() {
-        assertCorruptionIsDetectedBy(() -> probe.store(KEY, write(null, "anew")));
+        assertCorruptionIsDetectedBy(() -> probe.store(KEY, write(null, "replacement")));
     }
 
     private void assertCorruptionIsDetectedBy(Runnable access) {
@@ -225,7 +230,7 @@ public abstract class StorageTreeContract {
         probe.store(KEY, write(null, "v"));
         harness.corruptRecord(KEY);
         if (!treeProbe.isTrusted(PARTITION)) {
-            treeProbe.rehashEverything(); // damaging took a restart
+            treeProbe.rehashEverything(); // injecting the corruption restarted the engine
         }
         access.run();
         assertThat(treeProbe.isTrusted(PARTITION)).isFalse();
@@ -233,7 +238,9 @@ public abstract class StorageTreeContract {
         treeProbe.rehashEverything();
         treeProbe.checkAgainstScans();
         probe.read(KEY);
-        assertThat(treeProbe.isTrusted(PARTITION)).as("met again").isTrue();
+        assertThat(treeProbe.isTrusted(PARTITION))
+                .as("after reading the same corrupt record again")
+                .isTrue();
         probe.store(KEY, write(null, "repaired"));
         treeProbe.checkAgainstScans();
         harness.restart();
@@ -244,7 +251,7 @@ public abstract class StorageTreeContract {
     void hintsAreExcludedFromTrees() {
         TreeView before = treeProbe.root(PARTITION);
         NodeId target = new NodeId("other");
-        UpdateOutcome outcome = storeHint(new Slot.Hint(target, KEY), write(null, "for another"));
+        UpdateOutcome outcome = storeHint(new Slot.Hint(target, KEY), write(null, "hinted value"));
         assertThat(outcome).isInstanceOf(UpdateOutcome.Durable.class);
 
         assertThat(treeProbe.root(PARTITION).digest()).isEqualTo(before.digest());

@@ -16,7 +16,9 @@ import coterie.storage.merkle.TreeView;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Asks an engine for its trees, and holds them against what a scan brings. */
+/**
+ * Queries an engine's Merkle trees, and compares them with trees built from a scan of its records.
+ */
 final class TreeProbe {
 
     static final TreeShape SHAPE = new TreeShape(PARTITIONER);
@@ -62,7 +64,7 @@ final class TreeProbe {
         return results.getFirst();
     }
 
-    /** Rehashes whatever is not trusted; returns how many steps that took. */
+    /** Rehashes the partition's untrusted leaves, and returns the number of steps. */
     int rehashPartition(PartitionId partition, int maxRecords) {
         Rehash step =
                 new Rehash(
@@ -83,7 +85,7 @@ final class TreeProbe {
         PARTITIONER.all().forEach(partition -> rehashPartition(partition, Rehash.MAX_RECORDS));
     }
 
-    /** Every partition's trees are trusted, and those of what a scan finds. */
+    /** Asserts that every partition's trees are trusted and match the scanned records. */
     void checkAgainstScans() {
         for (PartitionId partition : PARTITIONER.all()) {
             MerkleForest forest = new MerkleForest(SHAPE, true);
@@ -105,7 +107,7 @@ final class TreeProbe {
         }
     }
 
-    /** The root, all that is below it down to two levels, and every leaf that has a record. */
+    /** Returns queries for the root, its children, and each of the given leaves with its parent. */
     private static List<TreeQuery> queries(PartitionId partition, List<Integer> leaves) {
         List<TreeQuery> queries = new ArrayList<>();
         for (int replicaCount = 1; replicaCount <= MAX_REPLICA_COUNT; replicaCount++) {

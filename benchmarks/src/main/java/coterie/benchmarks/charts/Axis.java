@@ -12,28 +12,29 @@ public record Axis(String label, Spacing spacing) {
     public enum Spacing {
         /** Equal distances are equal differences. */
         LINEAR,
-        /** Distances from 0 are as the roots of the values, so the beginning has more room. */
+        /**
+         * The distance from 0 is proportional to the square root of the value, which spreads out
+         * small values.
+         */
         SQUARE_ROOT,
         /** Equal distances are equal ratios. */
         LOGARITHMIC
     }
 
-    /**
-     * On which equal distances are equal differences; it begins at 0, or at the least value below.
-     */
+    /** A linear axis that starts at 0, or lower if there are negative values. */
     public static Axis linear(String label) {
         return new Axis(label, Spacing.LINEAR);
     }
 
     /**
-     * From 0, with more room for what is near it, where a logarithmic axis would lose the 0; values
-     * below 0 are left out.
+     * A square-root axis, which spreads out small values but, unlike a logarithmic axis, includes
+     * 0. Negative values are omitted.
      */
     public static Axis squareRoot(String label) {
         return new Axis(label, Spacing.SQUARE_ROOT);
     }
 
-    /** On which equal distances are equal ratios; values that are not above 0 are left out. */
+    /** A logarithmic axis. Values that are not positive are omitted. */
     public static Axis logarithmic(String label) {
         return new Axis(label, Spacing.LOGARITHMIC);
     }

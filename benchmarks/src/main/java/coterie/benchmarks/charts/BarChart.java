@@ -14,21 +14,21 @@ import java.util.Locale;
  * @param yLabel the quantity and its unit
  * @param xLabel the variable that distinguishes the groups
  * @param groups the group labels, of at most two lines each
- * @param bars at most {@value #MAX_BARS}, each with one reading for each group
+ * @param bars at most {@value #MAX_BARS} series, each with one value for each group
  */
 public record BarChart(
         String title, String yLabel, String xLabel, List<String> groups, List<BarSeries> bars)
         implements Chart {
 
-    /** As many colours as a reader can tell apart. */
+    /** Limited by the number of distinguishable colours. */
     public static final int MAX_BARS = SvgBuilder.COLOUR_COUNT;
 
-    /** How much of a group's room its bars take. */
+    /** The fraction of a group's width that its bars fill. */
     private static final double BARS_WIDTH_FRACTION = .76;
 
     private static final double MAX_BAR_WIDTH = 48;
 
-    /** Lists that the caller may change afterwards. */
+    /** Copies and validates the lists. */
     public BarChart {
         groups = List.copyOf(groups);
         bars = List.copyOf(bars);
@@ -41,7 +41,7 @@ public record BarChart(
                 throw new IllegalArgumentException(
                         String.format(
                                 Locale.ROOT,
-                                "%d bars '%s' for %d groups",
+                                "%d values in series '%s' for %d groups",
                                 series.values().size(),
                                 series.label(),
                                 groups.size()));

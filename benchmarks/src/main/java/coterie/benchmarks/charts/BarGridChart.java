@@ -24,7 +24,7 @@ public record BarGridChart(
     private static final int LINE_HEIGHT = 20;
     private static final int MIN_WIDTH = 520;
 
-    /** The name of a row. Consecutive rows of one group stand under its heading. */
+    /** The name of a row. Consecutive rows of the same group share a heading. */
     public record RowLabel(String group, String name) {}
 
     /** A panel has a list of bars for each column, with one bar for each row. */

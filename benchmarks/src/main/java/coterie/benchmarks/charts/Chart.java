@@ -8,16 +8,15 @@ import java.util.Objects;
 /** A chart that can be rendered as SVG. */
 public sealed interface Chart permits LineChart, BarChart, BarGridChart, SequenceChart {
 
-    /** What is shown. */
     String title();
 
-    /** The picture as an SVG document; the same for the same figures. */
+    /** Renders the chart as an SVG document. The same data always gives the same document. */
     String svg();
 
     /**
-     * Writes the picture, over what the file held, and makes the directory where there is none.
+     * Writes the SVG document, replacing an existing file and creating missing directories.
      *
-     * @param file whose name ends in {@code .svg}
+     * @param file a path that ends in {@code .svg}
      */
     default void write(Path file) throws IOException {
         Files.createDirectories(Objects.requireNonNull(file.toAbsolutePath().getParent()));

@@ -24,11 +24,9 @@ final class ChartLayout {
     private final double top;
 
     /**
-     * One line of the legend.
+     * A symbol and its label in the legend.
      *
-     * @param colour of its swatch
-     * @param kind of its swatch
-     * @param label beside it
+     * @param colour an index into the palette
      */
     record LegendEntry(int colour, Swatch kind, String label) {}
 
@@ -39,7 +37,10 @@ final class ChartLayout {
         BAR
     }
 
-    /** Draws all but what is below the plot and within it. */
+    /**
+     * Draws the title, legend, y axis and horizontal grid lines. The caller draws the x axis and
+     * the data.
+     */
     ChartLayout(String title, List<LegendEntry> legend, String yLabel, Scale yScale) {
         drawing = new SvgBuilder(WIDTH, HEIGHT, title);
         this.yScale = yScale;
@@ -58,7 +59,7 @@ final class ChartLayout {
         }
     }
 
-    /** Returns where it ends. */
+    /** Returns the y coordinate of the legend's bottom edge. */
     private double drawLegend(List<LegendEntry> legend) {
         double x = MARGIN;
         double middle = TITLE_HEIGHT + ROW_HEIGHT / 2;
@@ -92,7 +93,7 @@ final class ChartLayout {
     }
 
     double right() {
-        return WIDTH - 2.5 * MARGIN; // half of a number stands beyond
+        return WIDTH - 2.5 * MARGIN; // the last tick label overhangs the plot
     }
 
     double top() {
@@ -103,18 +104,17 @@ final class ChartLayout {
         return HEIGHT - BOTTOM_MARGIN;
     }
 
-    /** Where a value stands, from the top of the picture. */
+    /** Returns the y coordinate of a value, in pixels from the top of the image. */
     double y(double value) {
         return bottom() - yScale.fractionOf(value) * (bottom() - top);
     }
 
-    /** The line below the plot, and what it measures. */
     void drawXAxis(String label) {
         drawing.line("axis", left, bottom(), right(), bottom());
         drawing.text("quiet", Anchor.MIDDLE, (left + right()) / 2, HEIGHT - 12, label);
     }
 
-    /** From the least of the runs to the greatest. */
+    /** Draws an error bar from the minimum to the maximum of the runs. */
     void drawWhisker(double x, MeasuredValue measurement) {
         if (measurement.hasSpread()) {
             double low = y(measurement.low());
@@ -125,7 +125,7 @@ final class ChartLayout {
         }
     }
 
-    /** All that an axis must reach. */
+    /** Returns all values that the axis must cover, including the ends of the error bars. */
     static double[] axisValues(List<MeasuredValue> measurements) {
         List<Double> values = new ArrayList<>();
         for (MeasuredValue measurement : measurements) {

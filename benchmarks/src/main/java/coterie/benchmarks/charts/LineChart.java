@@ -13,19 +13,20 @@ import java.util.stream.Stream;
  * @param title the chart's title
  * @param x the horizontal axis
  * @param y the vertical axis
- * @param series at most {@value #MAX_SOLID_LINES} solid ones; the first must be solid
+ * @param series the lines, of which the first must be solid, and at most {@value #MAX_SOLID_LINES}
+ *     may be
  * @param markers markers on the x axis, within or beyond the range of the points
  */
 public record LineChart(String title, Axis x, Axis y, List<Series> series, List<AxisMarker> markers)
         implements Chart {
 
-    /** As many colours as a reader can tell apart. */
+    /** Limited by the number of distinguishable colours. */
     public static final int MAX_SOLID_LINES = SvgBuilder.COLOUR_COUNT;
 
-    /** A line of more points than these shows none of them as a mark. */
+    /** A line with more points is drawn without point markers. */
     private static final int MAX_MARKED_POINTS = 40;
 
-    /** Lists that the caller may change afterwards. */
+    /** Copies and validates the lists. */
     public LineChart {
         series = List.copyOf(series);
         markers = List.copyOf(markers);
@@ -35,12 +36,11 @@ public record LineChart(String title, Axis x, Axis y, List<Series> series, List<
                     solidCount + " lines: a chart has at most " + MAX_SOLID_LINES);
         }
         if (!series.isEmpty() && series.getFirst().isDashed()) {
-            throw new IllegalArgumentException(
-                    "a dashed line comes after the one whose colour it has");
+            throw new IllegalArgumentException("the first line must not be dashed");
         }
     }
 
-    /** Without marks. */
+    /** Creates a chart without markers on the x axis. */
     public LineChart(String title, Axis x, Axis y, List<Series> series) {
         this(title, x, y, series, List.of());
     }

@@ -1,16 +1,16 @@
 package coterie.benchmarks.charts;
 
 /**
- * A measured value with the range of the runs of which it is the median. A missing value is NaN and
- * leaves a gap in a chart. So does a value that is not positive on a logarithmic axis.
+ * A measured value with its error range, usually the median and range of several runs. A missing
+ * value is NaN and leaves a gap in a chart. So does a value that is not positive on a logarithmic
+ * axis.
  *
- * @param value usually the median
- * @param low the minimum of the runs; NaN, or the value itself, to show no spread
- * @param high the maximum of the runs; likewise
+ * @param low the lower end of the range; NaN, or the value itself, if there is no range
+ * @param high the upper end of the range; NaN, or the value itself, if there is no range
  */
 public record MeasuredValue(double value, double low, double high) {
 
-    /** Of which no spread is shown. */
+    /** Returns a value without a spread. */
     public static MeasuredValue of(double value) {
         return new MeasuredValue(value, value, value);
     }

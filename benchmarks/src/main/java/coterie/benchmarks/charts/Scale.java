@@ -19,13 +19,13 @@ import java.util.Locale;
  */
 final class Scale {
 
-    /** Into how many steps a linear axis is divided, at most. */
+    /** The maximum number of intervals between the ticks of a linear axis. */
     private static final int MAX_STEPS = 6;
 
-    /** More ticks than these, and a logarithmic axis shows powers of ten alone. */
+    /** A logarithmic axis that would have more ticks shows only powers of ten. */
     private static final int MAX_LOGARITHMIC_TICKS = 7;
 
-    /** Of two ticks on an axis of square roots, as a share of it. */
+    /** The minimum distance between ticks on a square-root axis, as a fraction of its length. */
     private static final double MIN_DISTANCE = .09;
 
     private static final int[] MANTISSAS = {1, 2, 5};
@@ -97,7 +97,7 @@ final class Scale {
         return new Scale(Spacing.LOGARITHMIC, low, high, ticks);
     }
 
-    /** The least of 1, 2 and 5 times a power of ten that is not below. */
+    /** Rounds up to 1, 2 or 5 times a power of ten. */
     private static double roundUpToTick(double value) {
         int exponent = (int) Math.floor(Math.log10(value)) - 1;
         while (true) {
@@ -112,7 +112,10 @@ final class Scale {
         }
     }
 
-    /** The greatest of them that is not above: the reciprocals of such numbers are such numbers. */
+    /**
+     * Rounds down to 1, 2 or 5 times a power of ten. This works because the reciprocal of such a
+     * number has the same form.
+     */
     private static double roundDownToTick(double value) {
         return 1 / roundUpToTick(1 / value);
     }
@@ -121,7 +124,6 @@ final class Scale {
         return new BigDecimal(value).round(new MathContext(12)).doubleValue();
     }
 
-    /** Whether the value has a place here. */
     boolean canShow(double value) {
         return switch (spacing) {
             case LINEAR -> Double.isFinite(value);
@@ -130,7 +132,7 @@ final class Scale {
         };
     }
 
-    /** How far along the axis a value stands, 0 at its beginning, 1 at its end; within these. */
+    /** Returns the position of a value along the axis, clamped between 0 (start) and 1 (end). */
     double fractionOf(double value) {
         if (value <= low) {
             return 0;
@@ -144,12 +146,11 @@ final class Scale {
         return Math.min(1, fraction);
     }
 
-    /** In ascending order. */
+    /** Returns the ticks in ascending order. */
     List<Double> ticks() {
         return ticks;
     }
 
-    /** As it is written beside the axis. */
     static String formatTick(double tick) {
         return new DecimalFormat("#,##0.######", DecimalFormatSymbols.getInstance(Locale.ROOT))
                 .format(tick);

@@ -33,7 +33,7 @@ public record SequenceChart(ProtocolTrace trace) implements Chart {
         return trace.steps().getFirst().millis().isEmpty() ? "" : "ms";
     }
 
-    /** For a terminal. */
+    /** Renders the diagram as text for a terminal. */
     public String text() {
         StringBuilder names = new StringBuilder();
         trace.lanes()

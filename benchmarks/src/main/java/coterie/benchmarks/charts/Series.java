@@ -12,12 +12,12 @@ import java.util.List;
  */
 public record Series(String label, List<Point> points, boolean isDashed) {
 
-    /** Whose points the caller may change afterwards. */
+    /** Copies the list. */
     public Series {
         points = List.copyOf(points);
     }
 
-    /** A drawn through line, in a colour of its own. */
+    /** Creates a solid line with its own colour. */
     public Series(String label, List<Point> points) {
         this(label, points, false);
     }

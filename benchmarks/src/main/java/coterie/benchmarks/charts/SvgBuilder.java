@@ -6,17 +6,18 @@ import java.util.stream.Collectors;
 
 /**
  * Builds an SVG document. Shapes are positioned in pixels from the upper left corner, and styled by
- * the classes of its style sheet.
+ * the classes of its style sheet. The class {@code quiet} is for muted text, and {@code back} for
+ * the background.
  */
 final class SvgBuilder {
 
-    /** How many colours there are: the classes {@code c0} to {@code c7}. */
+    /** The size of the palette, whose CSS classes are {@code c0} to {@code c7}. */
     static final int COLOUR_COUNT = 8;
 
     /*
-     * The colours are those of Okabe and Ito, which colour-blind readers tell apart, or close to
-     * them; on a dark background some are lighter. There always is a background, since the page around
-     * the picture may be of the other kind than what its reader prefers elsewhere.
+     * The palette is based on Okabe and Ito's, which is safe for colour-blind readers. Some colours
+     * are lighter in dark mode. A chart has its own background, because the theme of the
+     * surrounding page may differ from the reader's preferred colour scheme.
      */
     private static final String STYLE =
             """
@@ -55,7 +56,7 @@ final class SvgBuilder {
     private final StringBuilder out = new StringBuilder();
 
     /**
-     * @param title for those who cannot see it
+     * @param title the text for screen readers
      */
     SvgBuilder(int width, int height, String title) {
         out.append(
@@ -79,7 +80,7 @@ final class SvgBuilder {
                         height));
     }
 
-    /** How wide a text is, roughly: it is not known which font shows it. */
+    /** Estimates the width of a text in pixels. The actual width depends on the viewer's font. */
     static double textWidth(String text) {
         return 6.7 * text.length();
     }
@@ -109,9 +110,9 @@ final class SvgBuilder {
     }
 
     /**
-     * Lines from each place to the next.
+     * Draws a polyline.
      *
-     * @param points each x and y
+     * @param points pairs of x and y
      */
     void path(String cssClass, List<double[]> points) {
         add(
@@ -126,7 +127,8 @@ final class SvgBuilder {
     }
 
     /**
-     * A point's mark, whose shape goes with its colour: some readers see the one, some the other.
+     * Draws a point marker. Its shape depends on its colour, so that colour-blind readers can tell
+     * series apart.
      */
     void point(int colour, double x, double y) {
         String shape =
@@ -158,7 +160,7 @@ final class SvgBuilder {
                         escaped(text)));
     }
 
-    /** Upwards, its middle at the place. */
+    /** Draws text that runs from bottom to top, centred on the position. */
     void verticalText(String cssClass, double x, double y, String text) {
         add(
                 String.format(

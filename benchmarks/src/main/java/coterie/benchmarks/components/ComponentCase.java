@@ -15,7 +15,10 @@ import org.openjdk.jmh.results.RunResult;
  */
 record ComponentCase(String name, SortedMap<String, String> parameters) {
 
-    /** How many are in progress at once, where a benchmark has such groups. */
+    /**
+     * The JMH parameter for the number of concurrent operations in one invocation. Only some
+     * benchmarks have it.
+     */
     private static final String CONCURRENCY_PARAM = "together";
 
     private static final String CLASS_NAME_SUFFIX = "Benchmark";
@@ -39,7 +42,7 @@ record ComponentCase(String name, SortedMap<String, String> parameters) {
         return new ComponentCase(type + "." + nameParts[nameParts.length - 1], parameters);
     }
 
-    /** Of one operation, also where so many are measured together. */
+    /** Divides the cost of an invocation by the number of concurrent operations in it. */
     static Cost costPerOperation(RunResult result) {
         BenchmarkParams params = result.getParams();
         String concurrency = params.getParam(CONCURRENCY_PARAM);

@@ -64,7 +64,7 @@ public final class ComponentsCommand extends BenchmarkCommand {
 
     @Mixin private final TableOptions tables = new TableOptions();
 
-    /** Made by the command line. */
+    /** Called by picocli. */
     public ComponentsCommand() {}
 
     @Override

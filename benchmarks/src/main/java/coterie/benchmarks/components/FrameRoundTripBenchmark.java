@@ -68,7 +68,7 @@ import org.openjdk.jmh.annotations.Warmup;
         })
 public class FrameRoundTripBenchmark {
     static {
-        // Nobody wants to read that connections end when the benchmark does.
+        // Suppress the log messages about closed connections at the end of the benchmark.
         Logging.setLevel("warn");
     }
 
@@ -77,7 +77,10 @@ public class FrameRoundTripBenchmark {
     private static final int VALUE_BYTES = 1024;
     private static final long TIMEOUT_SECONDS = 10;
 
-    /** How many requests are sent at once; the next when all of them are answered. */
+    /**
+     * The number of concurrent requests in a batch. Each batch waits for all replies to the
+     * previous one.
+     */
     @Param({"1", "64"})
     public int together;
 
@@ -96,10 +99,10 @@ public class FrameRoundTripBenchmark {
     private @Nullable Vertx vertx;
     private @Nullable ShardLoop senderLoop;
 
-    /** Made by JMH. */
+    /** Called by JMH. */
     public FrameRoundTripBenchmark() {}
 
-    /** Connects the two. */
+    /** Starts both transports and waits until they are connected. */
     @Setup
     public void connect() throws IOException, InterruptedException {
         Vertx eventLoops = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(2));
@@ -117,7 +120,7 @@ public class FrameRoundTripBenchmark {
                         () -> List.of(2L),
                         () -> Epoch.FIRST));
         if (!connected.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-            throw new IllegalStateException("the two do not find each other");
+            throw new IllegalStateException("the two transports did not connect in time");
         }
     }
 
@@ -139,7 +142,10 @@ public class FrameRoundTripBenchmark {
                         1,
                         error ->
                                 System.getLogger("benchmark")
-                                        .log(System.Logger.Level.ERROR, "broken", error));
+                                        .log(
+                                                System.Logger.Level.ERROR,
+                                                "the transport failed",
+                                                error));
         transports.add(transport);
         return transport;
     }
@@ -154,11 +160,11 @@ public class FrameRoundTripBenchmark {
         CountDownLatch completed = new CountDownLatch(1);
         future.onComplete(_ -> completed.countDown());
         if (!completed.await(TIMEOUT_SECONDS, TimeUnit.SECONDS) || future.failed()) {
-            throw new IllegalStateException("not done", future.cause());
+            throw new IllegalStateException(
+                    "start-up or shutdown failed or timed out", future.cause());
         }
     }
 
-    /** Closes everything. */
     @TearDown
     public void close() throws InterruptedException {
         for (PeerTransport transport : transports) {
@@ -169,7 +175,7 @@ public class FrameRoundTripBenchmark {
         }
     }
 
-    /** So many requests and their answers. */
+    /** Sends a batch of requests and waits for all replies. */
     @Benchmark
     public void roundTrips() throws InterruptedException {
         ShardLoop loop = senderLoop;

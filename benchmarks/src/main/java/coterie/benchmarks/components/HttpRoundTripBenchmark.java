@@ -53,13 +53,13 @@ import org.openjdk.jmh.annotations.Warmup;
         })
 public class HttpRoundTripBenchmark {
     static {
-        // Nobody wants to read that connections end when the benchmark does.
+        // Suppress the log messages about closed connections at the end of the benchmark.
         Logging.setLevel("warn");
     }
 
     private static final int VALUE_BYTES = 1024;
 
-    /** What is asked. */
+    /** The kind of request to send. */
     @Param({"GET", "PUT", "HEALTH"})
     public String request = "GET";
 
@@ -70,7 +70,7 @@ public class HttpRoundTripBenchmark {
     private @Nullable Socket socket;
     private volatile @Nullable Throwable invariantViolation;
 
-    /** Made by JMH. */
+    /** Called by JMH. */
     public HttpRoundTripBenchmark() {}
 
     /** Starts the node and writes the key. */
@@ -102,7 +102,7 @@ public class HttpRoundTripBenchmark {
                 .getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Lets writes supersede what is there, so that none needs a context. */
+    /** Makes the bucket last-write-wins, so that writes need no context. */
     private static byte[] putBucketRequest() {
         byte[] properties =
                 "{\"conflict\":\"last-write-wins\"}".getBytes(StandardCharsets.US_ASCII);
@@ -127,7 +127,7 @@ public class HttpRoundTripBenchmark {
         return bytes;
     }
 
-    /** Stops the node, and fails where it has broken an invariant. */
+    /** Stops the node, and throws if it violated an invariant. */
     @TearDown
     public void stop() throws IOException {
         if (socket != null) {
@@ -142,11 +142,11 @@ public class HttpRoundTripBenchmark {
         }
         Throwable violation = invariantViolation;
         if (violation != null) {
-            throw new IllegalStateException("what was measured was broken", violation);
+            throw new IllegalStateException("the node violated an invariant", violation);
         }
     }
 
-    /** A request and its answer; returns the answer's status. */
+    /** Sends one request and returns the status of the response. */
     @Benchmark
     public int roundTrip() throws IOException {
         Socket connection = socket;
@@ -167,7 +167,7 @@ public class HttpRoundTripBenchmark {
         String headers = new String(buffer, 0, bodyOffset, StandardCharsets.ISO_8859_1);
         int status = Integer.parseInt(headers, 9, 12, 10);
         if (status / 100 != 2) {
-            throw new IOException("the node answered " + headers);
+            throw new IOException("unexpected response: " + headers);
         }
         for (int end = bodyOffset + contentLength(headers); filled < end; ) {
             filled += read(in, filled);
@@ -178,7 +178,7 @@ public class HttpRoundTripBenchmark {
     private int read(InputStream in, int offset) throws IOException {
         int count = in.read(buffer, offset, buffer.length - offset);
         if (count <= 0) {
-            throw new EOFException("the node hung up");
+            throw new EOFException("the node closed the connection");
         }
         return count;
     }

@@ -34,22 +34,20 @@ import org.openjdk.jmh.annotations.Warmup;
 public class ShardReadBenchmark {
     private @Nullable TempShard shard;
 
-    /** Made by JMH. */
+    /** Called by JMH. */
     public ShardReadBenchmark() {}
 
-    /** Makes the shard. */
     @Setup
     public void createShard() throws IOException, InterruptedException {
         shard = TempShard.create(false);
     }
 
-    /** Deletes it. */
     @TearDown
     public void deleteShard() throws IOException, InterruptedException {
         requireShard().close();
     }
 
-    /** A read. */
+    /** Reads a random key. */
     @Benchmark
     public @Nullable RecordLookup read() throws InterruptedException {
         return requireShard().read();
@@ -58,7 +56,7 @@ public class ShardReadBenchmark {
     private TempShard requireShard() {
         TempShard current = shard;
         if (current == null) {
-            throw new IllegalStateException("no shard was made");
+            throw new IllegalStateException("the shard has not been created");
         }
         return current;
     }

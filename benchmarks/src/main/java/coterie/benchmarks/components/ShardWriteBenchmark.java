@@ -35,34 +35,30 @@ import org.openjdk.jmh.annotations.Warmup;
             ForkFlags.UNSAFE
         })
 public class ShardWriteBenchmark {
-    /**
-     * How many writes are in progress at once; the next begin when all of them are acknowledged.
-     */
+    /** The number of concurrent writes in a group. */
     @Param({"1", "8", "32", "128", "512"})
     public int together;
 
-    /** Whether they are synced before they are acknowledged. */
+    /** Whether writes are synced to disk before they are acknowledged. */
     @Param({"true", "false"})
     public boolean synced;
 
     private @Nullable TempShard shard;
 
-    /** Made by JMH. */
+    /** Called by JMH. */
     public ShardWriteBenchmark() {}
 
-    /** Makes the shard. */
     @Setup
     public void createShard() throws IOException, InterruptedException {
         shard = TempShard.create(synced);
     }
 
-    /** Deletes it. */
     @TearDown
     public void deleteShard() throws IOException, InterruptedException {
         requireShard().close();
     }
 
-    /** A group. */
+    /** Issues one group of writes and waits until all are acknowledged. */
     @Benchmark
     public void write() throws InterruptedException {
         requireShard().write(together);
@@ -71,7 +67,7 @@ public class ShardWriteBenchmark {
     private TempShard requireShard() {
         TempShard current = shard;
         if (current == null) {
-            throw new IllegalStateException("no shard was made");
+            throw new IllegalStateException("the shard has not been created");
         }
         return current;
     }

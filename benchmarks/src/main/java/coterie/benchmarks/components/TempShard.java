@@ -69,7 +69,7 @@ final class TempShard {
         }
     }
 
-    /** Makes one and fills it. */
+    /** Creates a shard and writes all its keys. */
     static TempShard create(boolean synced) throws IOException, InterruptedException {
         TempDirectory directory = TempDirectory.create();
         NodeId node = new NodeId("n1");
@@ -90,7 +90,8 @@ final class TempShard {
     }
 
     /**
-     * Overwrites so many keys at once, side by side but from a random one on, and waits for all.
+     * Overwrites {@code count} consecutive keys concurrently, starting at a random key, and waits
+     * for all writes.
      */
     void write(int count) throws InterruptedException {
         writeFrom(random.nextInt(KEYS), count);
@@ -98,13 +99,13 @@ final class TempShard {
 
     private void writeFrom(int first, int count) throws InterruptedException {
         for (int i = 0; i < count; i++) {
-            // The keys lie all over the store: what orders them is their hash.
+            // The store orders keys by hash, so consecutive keys are scattered across it.
             writeOne((first + i) % KEYS);
         }
         completions.acquire(count);
         UpdateOutcome failed = failure.get();
         if (failed != null) {
-            throw new IllegalStateException("not stored: " + failed);
+            throw new IllegalStateException("the write failed: " + failed);
         }
     }
 
@@ -141,7 +142,7 @@ final class TempShard {
         return lastLookup;
     }
 
-    /** Closes it and deletes its directory. */
+    /** Closes the shard and deletes its directory. */
     void close() throws IOException, InterruptedException {
         CountDownLatch closed = new CountDownLatch(1);
         engine.close(closed::countDown);

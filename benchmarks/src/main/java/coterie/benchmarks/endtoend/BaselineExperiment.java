@@ -35,7 +35,7 @@ final class BaselineExperiment {
             List<VariantSummary> rows = new ArrayList<>();
             for (int i = 0; i < currentCases.size(); i++) {
                 List<Testbed.Case> pair = List.of(currentCases.get(i), baselineCases.get(i));
-                // Each new kind of request makes both builds recompile.
+                // Warm up again, because each new kind of request triggers JIT recompilation.
                 testbed.warmUp(pair);
                 rows.addAll(testbed.measureInterleaved(pair));
                 if (i == 0) {
@@ -46,7 +46,7 @@ final class BaselineExperiment {
             return new ExperimentResult(
                     "baseline",
                     "This build and the baseline: R=2, W=2, 1 KiB",
-                    List.of("the peak is that of this build with 50% reads"),
+                    List.of("the peak is this build's throughput with 50% reads"),
                     rows);
         }
     }

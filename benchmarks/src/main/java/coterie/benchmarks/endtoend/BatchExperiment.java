@@ -20,7 +20,10 @@ final class BatchExperiment {
         this.testbed = testbed;
     }
 
-    /** The same keys and mix in batches, each of which counts as one request. */
+    /**
+     * Returns a case that sends the keys and mix of {@code single} in batches. A batch counts as
+     * one request.
+     */
     static Testbed.Case batched(Testbed testbed, Testbed.Case single, String bucket) {
         SystemUnderTest nodes = single.trial().servers();
         return testbed.newCase(

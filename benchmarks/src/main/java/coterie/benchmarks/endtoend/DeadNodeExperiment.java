@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures latency at 60 % of the peak rate on a healthy cluster and on one whose third node was
- * killed, in interleaved runs. Clients use the first two nodes of each.
+ * Measures latency at 60 % of the peak rate on a healthy cluster (the row "quiet") and on one whose
+ * third node was killed, in interleaved runs. Clients use the first two nodes of each cluster.
  */
 final class DeadNodeExperiment {
     private static final double FRACTION_OF_PEAK = .6;
@@ -27,7 +27,8 @@ final class DeadNodeExperiment {
         try (ProcessCluster degradedCluster = testbed.startNodes()) {
             Testbed.Case degradedLoad = PeakThroughput.preloadAndWarmUp(testbed, degradedCluster);
             degradedCluster.kill(Testbed.NODES - 1);
-            testbed.progress().println("n3 of the second cluster was killed; its peers notice");
+            testbed.progress()
+                    .println("killed n3 of the second cluster; waiting for failure detection");
             TimeUnit.NANOSECONDS.sleep(testbed.size().failureDetectionTime().toNanos());
             testbed.warmUp(degradedLoad.withServers(degradedCluster.firstNodes(SURVIVING_NODES)));
             double rate = FRACTION_OF_PEAK * calibration.peak().perSecond();
@@ -48,7 +49,8 @@ final class DeadNodeExperiment {
                     List.of(
                             calibration.peak().description(),
                             format(
-                                    "each on a cluster of its own; the dead node was killed %d s before the first run",
+                                    "each row has its own cluster;"
+                                            + " the node was killed %d s before the first run",
                                     testbed.size().failureDetectionTime().toSeconds())),
                     rows);
         }

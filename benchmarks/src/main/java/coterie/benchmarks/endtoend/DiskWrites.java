@@ -15,8 +15,8 @@ final class DiskWrites {
     private DiskWrites() {}
 
     /**
-     * Since the machine's start; NaN where the system does not tell. A process's own count is of
-     * pages, not of writes.
+     * Returns the bytes written since boot, or NaN if unavailable. The per-process counter is not
+     * used because it counts dirtied pages, not actual disk writes.
      */
     static double bytesSinceBoot() {
         try {

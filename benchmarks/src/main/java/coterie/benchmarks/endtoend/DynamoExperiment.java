@@ -36,7 +36,8 @@ final class DynamoExperiment {
     private final AtomicLong indexKey = new AtomicLong();
 
     /**
-     * @param items the size of the table, or null for the scale's default
+     * @param items the number of items in the table, or null for the default of the {@link
+     *     ExperimentSize}
      */
     DynamoExperiment(Testbed testbed, @Nullable Integer items) {
         int defaultItems = testbed.size().keyCountFor(Testbed.VALUE_BYTES);
@@ -55,7 +56,8 @@ final class DynamoExperiment {
     ExperimentResult measure() throws IOException, InterruptedException {
         try (ProcessCluster cluster = testbed.startNodes()) {
             SystemUnderTest nodes = cluster.allNodes();
-            // Loading retries, so it also waits until the new cluster serves collections.
+            // Preloading retries failed writes, so it also waits until the new cluster can serve
+            // collections.
             Testbed.Case strongWrites =
                     writeCase(nodes, "strong write", smallTableItems, DynamoRequests::strongWrite)
                             .preload();

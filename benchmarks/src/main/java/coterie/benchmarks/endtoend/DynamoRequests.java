@@ -5,7 +5,12 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The requests of {@link DynamoExperiment}. Items are numbered, and form collections in order. */
+/**
+ * The requests of {@link DynamoExperiment}. Items are numbered, and each {@value
+ * #ITEMS_PER_COLLECTION} consecutive items share a partition key and so form a collection. An
+ * item's attributes are {@code p} (partition key), {@code s} (sort key), {@code g} (index key) and
+ * {@code v} (value).
+ */
 final class DynamoRequests {
 
     static final int ITEMS_PER_COLLECTION = 100;

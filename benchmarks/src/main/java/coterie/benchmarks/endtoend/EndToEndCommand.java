@@ -92,7 +92,7 @@ public final class EndToEndCommand extends BenchmarkCommand {
     @Mixin private final TestbedOptions options = new TestbedOptions();
     @Mixin private final TableOptions tables = new TableOptions();
 
-    /** Made by the command line. */
+    /** Called by picocli. */
     public EndToEndCommand() {}
 
     @Override
@@ -151,7 +151,7 @@ public final class EndToEndCommand extends BenchmarkCommand {
         return sections;
     }
 
-    /** Those that are about shares of the peak rate. */
+    /** Runs the experiments whose request rates are fractions of the peak rate. */
     private List<ExperimentResult> measureAtFixedRates(Testbed testbed)
             throws IOException, InterruptedException {
         List<ExperimentResult> sections = new ArrayList<>();

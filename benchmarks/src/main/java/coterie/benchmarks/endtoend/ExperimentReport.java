@@ -31,7 +31,10 @@ final class ExperimentReport {
         this.sections = List.copyOf(sections);
     }
 
-    /** Prints a table for each section. */
+    /**
+     * Prints a table for each section. The column "asked for/s" is the offered rate, and "done/s"
+     * is the rate of successful requests.
+     */
     void markdown(PrintWriter out) {
         ResultTable<VariantSummary> table =
                 new ResultTable<VariantSummary>()

@@ -7,15 +7,16 @@ import java.util.List;
  * The duration, number of runs and data volume of the experiments.
  *
  * @param runs how often each case is run; medians are shown
- * @param warmup before each run
- * @param runDuration length of each run
- * @param jitWarmup how long a cluster is loaded before its first run, to warm up the JIT compiler
+ * @param warmup the unmeasured period before each run
+ * @param runDuration the measured period of each run
+ * @param jitWarmup how long a cluster is under load before its first run, to warm up the JIT
+ *     compiler
  * @param maxKeys the maximum number of keys in a bucket, except in {@link KeyCountExperiment}
  * @param maxBytes the maximum total size of a bucket's values
  * @param keyCounts the key counts to compare, ascending
- * @param loadPercentages of the peak rate at which latency is measured
+ * @param loadPercentages the percentages of the peak rate at which latency is measured
  * @param overloadPhases the durations of normal load, of overload, and of normal load again
- * @param failureDetectionTime the time allowed for the other nodes to detect a dead node
+ * @param failureDetection the time allowed for the other nodes to detect a dead node
  */
 record ExperimentSize(
         int runs,
@@ -55,7 +56,7 @@ record ExperimentSize(
                     List.of(Duration.ofSeconds(3), Duration.ofSeconds(4), Duration.ofSeconds(4)),
                     Duration.ofSeconds(15));
 
-    /** Next to nothing, only to see that it works. */
+    /** A minimal size for smoke tests. */
     static final ExperimentSize TINY =
             new ExperimentSize(
                     1,
@@ -97,7 +98,7 @@ record ExperimentSize(
                 failureDetectionTime);
     }
 
-    /** Keys of a bucket whose values have that length. */
+    /** Returns the number of keys for a bucket with values of this size. */
     int keyCountFor(int valueBytes) {
         return Math.clamp(maxBytes / Math.max(1, valueBytes), 1, maxKeys);
     }

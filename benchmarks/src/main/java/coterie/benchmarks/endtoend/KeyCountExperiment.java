@@ -20,17 +20,17 @@ final class KeyCountExperiment {
     private static final int VALUE_BYTES = 100;
     private static final int LOADING_CLIENTS = 256;
 
-    /** Of the store. */
+    /** Under the memory limit, the store is this many times as large as the page cache. */
     private static final int STORE_TO_CACHE_RATIO = 4;
 
-    /** What each node may still grow by under the limit, outside its heap. */
+    /** How much each node's off-heap memory may grow under the memory limit. */
     private static final long HEADROOM_BYTES = 64L << 20;
 
     private static final double NANOS_PER_SECOND = 1e9;
 
     /**
-     * All of the heap from the start, so that what a node holds is settled before the rest is
-     * limited: one that grows beyond the limit is killed.
+     * Commits the entire heap at start-up, so that a node's memory use is stable before the limit
+     * is set. A node that grew beyond the limit would be killed.
      */
     private static final List<String> PRETOUCHED_HEAP =
             List.of("env", "COTERIE_JAVA_OPTS=-Xms1g -Xmx1g -XX:+AlwaysPreTouch");
@@ -74,8 +74,8 @@ final class KeyCountExperiment {
     }
 
     /**
-     * The system may have evicted pages during a long load, even if there is room for all. The
-     * reader joins the nodes' control group, so that its pages count towards their limit.
+     * The kernel may have evicted pages during a long load, even if all of them fit in memory. The
+     * reading process joins the nodes' control group, so that its pages count towards their limit.
      */
     private static void readIntoPageCache(ProcessCluster cluster, @Nullable MemoryLimit limit)
             throws IOException, InterruptedException {
@@ -95,12 +95,15 @@ final class KeyCountExperiment {
         try {
             return MemoryLimit.create();
         } catch (IOException e) {
-            notes.add("no row with a small page cache, since no memory could be limited: " + e);
+            notes.add("small cache: not measured, because memory cannot be limited: " + e);
             return null;
         }
     }
 
-    /** Loading need not wait for the disks: nothing is measured that a crash could undo. */
+    /**
+     * Starts the nodes with asynchronous durability, which speeds up loading. They are restarted
+     * with the default durability before the measurement.
+     */
     private ProcessCluster start(@Nullable MemoryLimit limit) throws IOException {
         List<String> launcher = new ArrayList<>(limit == null ? List.of() : limit.commandPrefix());
         launcher.addAll(PRETOUCHED_HEAP);
@@ -171,8 +174,8 @@ final class KeyCountExperiment {
             List<VariantSummary> rows = testbed.measureInterleaved(smallCacheCases);
             notes.add(
                     format(
-                            "small cache: the nodes' memory limited to %,d MiB, of which their own was"
-                                    + " %,d before; cached of files %,d MiB before and %,d in the end",
+                            "small cache: memory limit %,d MiB, process memory %,d MiB;"
+                                    + " page cache %,d MiB before the limit and %,d MiB at the end",
                             (processBytes + nodes * HEADROOM_BYTES + targetCacheBytes) >> 20,
                             processBytes >> 20,
                             cachedBytes >> 20,

@@ -14,7 +14,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 
-/** Copies a node's LMDB files over loopback and syncs the copy, as the yardstick for a refill. */
+/**
+ * Copies a node's LMDB files over loopback and syncs the copy. This is the baseline for the time
+ * that it takes to refill an empty node.
+ */
 final class LoopbackCopy {
 
     private LoopbackCopy() {}

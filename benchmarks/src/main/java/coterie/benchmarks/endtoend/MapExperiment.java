@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Measures increments against plain writes, one busy counter, and updates of sets by size. */
+/**
+ * Compares counter increments with plain writes, and measures a single contended counter and
+ * additions to sets of different sizes.
+ */
 final class MapExperiment {
 
     private static final String INCREMENT = "{\"increment\":{\"n\":1}}";

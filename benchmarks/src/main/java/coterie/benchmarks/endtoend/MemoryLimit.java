@@ -14,7 +14,10 @@ import java.util.concurrent.TimeUnit;
 final class MemoryLimit implements AutoCloseable {
     private static final Path ROOT = Path.of("/sys/fs/cgroup");
 
-    /** Version 1 has a tree for each resource, version 2 one for all, in which this file is. */
+    /**
+     * Exists only under cgroup v2, which has one hierarchy for all resources. In v1, memory has its
+     * own hierarchy.
+     */
     private static final Path CGROUP_V2_MARKER = ROOT.resolve("cgroup.controllers");
 
     private static final int MAX_DELETE_ATTEMPTS = 50;
@@ -29,9 +32,9 @@ final class MemoryLimit implements AutoCloseable {
     }
 
     /**
-     * Makes a group.
+     * Creates a control group without a limit.
      *
-     * @throws IOException saying why, where the system does not let this program
+     * @throws IOException if the system does not permit it
      */
     static MemoryLimit create() throws IOException {
         boolean isCgroupV2 = Files.exists(CGROUP_V2_MARKER);
@@ -47,7 +50,7 @@ final class MemoryLimit implements AutoCloseable {
         return limit;
     }
 
-    /** The group of this program, as a path below the root of its tree. */
+    /** Returns this process's control group, relative to the root of the hierarchy. */
     private static Path currentGroup(boolean isCgroupV2) throws IOException {
         for (String line : Files.readAllLines(Path.of("/proc/self/cgroup"))) {
             String[] parts = line.split(":", 3);
@@ -62,32 +65,32 @@ final class MemoryLimit implements AutoCloseable {
         return group.resolve(isCgroupV2 ? "memory.max" : "memory.limit_in_bytes");
     }
 
-    /** A command that joins the group and becomes the command that follows it. */
+    /**
+     * Returns a command prefix that joins the group and then executes the rest of the command line.
+     */
     List<String> commandPrefix() {
         String join = "echo $$ >" + group.resolve("cgroup.procs") + " && exec \"$@\"";
         return List.of("sh", "-c", join, "sh");
     }
 
     /**
-     * Holds the processes to so much from now on, and drops cached pages until they have no more.
+     * Sets the limit. The kernel evicts cached pages until the group's usage is within it.
      *
-     * @throws IOException if that much cannot be dropped
+     * @throws IOException if not enough memory can be reclaimed
      */
     void set(long bytes) throws IOException {
         Files.writeString(limitFile(), Long.toString(bytes));
     }
 
-    /** Lifts the limit. */
     void removeLimit() throws IOException {
         Files.writeString(limitFile(), isCgroupV2 ? "max" : "-1");
     }
 
-    /** What cannot be dropped: memory of the processes themselves, in bytes. */
+    /** Returns the anonymous and shared memory of the group's processes. */
     long unreclaimableBytes() throws IOException {
         return isCgroupV2 ? stat("anon") + stat("shmem") : stat("total_rss") + stat("total_shmem");
     }
 
-    /** Pages of files that are cached for the processes, in bytes. */
     long pageCacheBytes() throws IOException {
         return isCgroupV2
                 ? stat("file") - stat("shmem")
@@ -119,7 +122,9 @@ final class MemoryLimit implements AutoCloseable {
         }
     }
 
-    /** Processes that have ended leave their group a little later. */
+    /**
+     * A process stays in its group for a moment after it exits, which blocks the group's deletion.
+     */
     private static void pause() {
         try {
             TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);

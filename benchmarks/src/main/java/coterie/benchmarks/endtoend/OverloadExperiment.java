@@ -32,14 +32,17 @@ final class OverloadExperiment {
     private static final double OVERLOAD_FACTOR = 3;
 
     /**
-     * How long a client waits, and lets a node take. What is answered later came in vain; what
-     * cannot be sent within the tenth of it, for want of an idle client, is given up.
+     * The request timeout of clients and nodes. A later response counts as a failure. A request is
+     * dropped if no client becomes idle to send it within a tenth of this time.
      */
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     private static final int CLIENTS = 4096;
 
-    /** The p99 is back where it is at most so many times what it was before. */
+    /**
+     * The cluster has recovered when its p99 is at most this multiple of the p99 before the
+     * overload.
+     */
     private static final double RECOVERED_P99_FACTOR = 2;
 
     private static final double PERCENT = 100;
@@ -51,9 +54,8 @@ final class OverloadExperiment {
     private final Duration interval;
 
     /**
-     * @param distribution uniform keys show what queues do; of zipfian ones the most popular have
-     *     many writes in progress at once, none of which covers another, so that they grow siblings
-     *     as well
+     * @param distribution uniform keys show the effect of queueing alone. With zipfian keys, the
+     *     popular ones also accumulate siblings from concurrent writes.
      */
     OverloadExperiment(Testbed testbed, KeyDistribution.Name distribution) {
         this.testbed = testbed;
@@ -64,8 +66,7 @@ final class OverloadExperiment {
     }
 
     /**
-     * @param preloadedCase whose own peak does not matter: the one of keys drawn in the same way is
-     *     found first
+     * Measures the peak rate for this experiment's key distribution, and then runs the overload.
      */
     ExperimentResult measure(Testbed.Case preloadedCase) throws IOException, InterruptedException {
         PeakThroughput peak = PeakThroughput.measure(testbed, preloadedCase, distribution);
@@ -123,12 +124,12 @@ final class OverloadExperiment {
                 "second " + (second + 1),
                 run,
                 (double) interval.toNanos() / TimeUnit.SECONDS.toNanos(1),
-                stats.withTimeout(TIMEOUT, "later than the client's patience"),
+                stats.withTimeout(TIMEOUT, "client timeout exceeded"),
                 Double.NaN,
                 Double.NaN);
     }
 
-    /** Which step of the load goes on so long after the beginning. */
+    /** Returns the index of the rate profile's step that is active at this time. */
     private int stepAt(Duration elapsed) {
         List<Duration> steps = testbed.size().overloadPhases();
         Duration end = steps.getFirst();
@@ -154,19 +155,22 @@ final class OverloadExperiment {
                         "%,d clients with a timeout of %d s; goodput: requests that succeeded in time",
                         CLIENTS, TIMEOUT.toSeconds()),
                 format(
-                        "goodput while overloaded, of the peak: least of a second %.0f %%, mean %.0f %%",
+                        "goodput while overloaded: minimum %.0f %%, mean %.0f %% of the peak",
                         PERCENT * minGoodput / peak.perSecond(),
                         PERCENT * meanGoodput / peak.perSecond()),
                 recoverySeconds.isPresent()
                         ? format(
-                                "p99 at most %.0f times what it was before: from %d s after the overload on",
+                                "p99 recovered to %.0f times its baseline %d s after the overload",
                                 RECOVERED_P99_FACTOR, recoverySeconds.getAsInt())
                         : format(
-                                "p99 was not back at %.0f times what it was before until the end",
+                                "p99 did not recover to %.0f times its baseline",
                                 RECOVERED_P99_FACTOR));
     }
 
-    /** The whole seconds after the overload until the p99 is back and stays so. */
+    /**
+     * Returns the seconds from the end of the overload until the p99 has recovered permanently, or
+     * empty if it has not.
+     */
     private static OptionalInt secondsUntilRecovered(List<VariantSummary> rows, double peak) {
         int overloadStart = indexOfFirst(rows, 0, true, peak);
         int overloadEnd = indexOfFirst(rows, overloadStart, false, peak);
@@ -213,14 +217,13 @@ final class OverloadExperiment {
         List<Duration> steps = testbed.size().overloadPhases();
         double overloadStart = steps.getFirst().toMillis() / 1e3;
         return new LineChart(
-                "Goodput while three times as much is asked for as the cluster bears, %s keys"
-                        .formatted(distribution),
+                "Goodput at three times the peak rate, %s keys".formatted(distribution),
                 Axis.linear("seconds"),
-                Axis.linear("requests a second"),
+                Axis.linear("requests per second"),
                 List.of(
                         new Series("goodput", goodput),
-                        new Series("asked for", offered),
-                        new Series("peak of a closed loop", horizontalLine(peak, goodput), false)),
+                        new Series("offered load", offered),
+                        new Series("closed-loop peak", horizontalLine(peak, goodput), false)),
                 List.of(
                         new AxisMarker(overloadStart, "300 %"),
                         new AxisMarker(overloadStart + steps.get(1).toMillis() / 1e3, "60 %")));

@@ -20,18 +20,14 @@ import java.util.List;
 record PeakThroughput(List<VariantSummary> rows) {
     private static final int[] CLIENT_COUNTS = {64, 256};
 
-    /**
-     * Loads the keys, warms the cluster up, and finds its peak.
-     *
-     * @return that and the load, for which rates are then chosen
-     */
+    /** Preloads the keys, warms the cluster up, and measures its peak throughput. */
     static Calibration calibrate(Testbed testbed, ProcessCluster cluster)
             throws IOException, InterruptedException {
         Testbed.Case load = preloadAndWarmUp(testbed, cluster);
         return new Calibration(measure(testbed, load, load.trial().variant().distribution()), load);
     }
 
-    /** Finds the peak of a load whose keys are drawn in another way. */
+    /** Measures the peak throughput of a load with the given key distribution. */
     static PeakThroughput measure(
             Testbed testbed, Testbed.Case load, KeyDistribution.Name distribution)
             throws IOException, InterruptedException {
@@ -43,7 +39,6 @@ record PeakThroughput(List<VariantSummary> rows) {
         return new PeakThroughput(testbed.measureInterleaved(cases));
     }
 
-    /** The same keys and warming up, in a cluster whose peak is not asked for. */
     static Testbed.Case preloadAndWarmUp(Testbed testbed, ProcessCluster cluster)
             throws IOException, InterruptedException {
         int keys = testbed.size().keyCountFor(Testbed.VALUE_BYTES);
@@ -63,15 +58,15 @@ record PeakThroughput(List<VariantSummary> rows) {
         return best().perSecond();
     }
 
-    /** What it was found with. */
+    /** Returns the result with the highest throughput. */
     VariantSummary best() {
         return rows.stream()
                 .max(Comparator.comparingDouble(VariantSummary::perSecond))
                 .orElseThrow();
     }
 
-    /** For a remark. */
+    /** Describes the peak in one line, for the report. */
     String description() {
-        return format("peak: %,.0f requests/s, of a %s", perSecond(), best().name());
+        return format("peak: %,.0f requests/s (%s)", perSecond(), best().name());
     }
 }

@@ -46,8 +46,8 @@ final class RateCurveExperiment {
                 List.of(
                         peak.description(),
                         Testbed.FIXED_RATE_CLIENTS
-                                + " clients; what was due when none of them was free is sent late, or"
-                                + " fails where that is not in time"),
+                                + " clients; if all are busy, a request is delayed, and"
+                                + " fails if it is still unsent when the run ends"),
                 rows,
                 Optional.of(chart(curve, peak)));
     }
@@ -68,9 +68,9 @@ final class RateCurveExperiment {
         }
         return new LineChart(
                 "Latency against rate: 50% reads, R=2, W=2, 1 KiB",
-                Axis.linear("requests a second"),
+                Axis.linear("requests per second"),
                 Axis.logarithmic("latency from when the request was due, ms"),
                 series,
-                List.of(new AxisMarker(peak.perSecond(), "peak of a closed loop")));
+                List.of(new AxisMarker(peak.perSecond(), "closed-loop peak")));
     }
 }

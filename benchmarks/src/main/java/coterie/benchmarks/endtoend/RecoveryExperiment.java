@@ -15,10 +15,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Measures how long a {@code serve} process needs after an absence, a crash or a lost disk. */
+/**
+ * Measures how long a {@code serve} process needs to recover from an outage, a crash or a lost
+ * disk.
+ */
 final class RecoveryExperiment {
 
-    /** The node that is killed. Clients use the nodes before it. */
+    /** The index of the node that is killed. Clients use only the other nodes. */
     private static final int KILLED_NODE = Testbed.NODES - 1;
 
     private static final String BUCKET = "recovery";
@@ -31,12 +34,15 @@ final class RecoveryExperiment {
 
     RecoveryExperiment(Testbed testbed) {
         this.testbed = testbed;
-        // Hints for one key merge, so few keys would make a long absence look short.
+        // Hints for the same key are merged, so with few keys a long outage would leave few hints.
         this.keys = 5 * testbed.size().keyCountFor(Testbed.VALUE_BYTES);
         this.period = testbed.size().runDuration().multipliedBy(5);
     }
 
-    /** At half of the peak load, a node is down for five minutes and then receives its hints. */
+    /**
+     * Kills a node at half of the peak load, restarts it later (after five minutes in a full run),
+     * and times the delivery of its hints.
+     */
     ExperimentResult measureOutage() throws IOException, InterruptedException {
         try (ProcessCluster cluster = testbed.startNodes();
                 AdminProbe survivorProbe =
@@ -68,17 +74,20 @@ final class RecoveryExperiment {
             });
             String result =
                     format(
-                            "after %d s of absence, %,d hints were delivered within %.0f s",
+                            "after %d s of downtime, %,d hints were delivered within %.0f s",
                             downtime.toSeconds(), hints, secondsSince(start));
             return new ExperimentResult(
                     "absence",
-                    title("A node is absent"),
+                    title("Node outage"),
                     List.of(result),
                     List.of(peak, healthy, duringOutage, catchingUp));
         }
     }
 
-    /** A node is killed after saturating load, and later loses its disk while no clients run. */
+    /**
+     * Times a node's restart after a crash that follows peak load. Then deletes its data, and times
+     * the refill from other replicas without client load.
+     */
     ExperimentResult measureCrashAndRefill() throws IOException, InterruptedException {
         try (ProcessCluster cluster = testbed.startNodes();
                 AdminProbe probe = new AdminProbe(cluster.allNodes().endpoints())) {
@@ -147,7 +156,10 @@ final class RecoveryExperiment {
         return seconds;
     }
 
-    /** A failure is a result, because an older build under test lacks the command. */
+    /**
+     * Compacts the cluster and describes the outcome. A failure is reported, not thrown, because an
+     * older build under test lacks the command.
+     */
     private String compact(ProcessCluster cluster) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(testbed.launcher());
         command.addAll(

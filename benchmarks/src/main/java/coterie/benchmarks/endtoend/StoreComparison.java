@@ -66,7 +66,6 @@ final class StoreComparison {
                 .toList();
     }
 
-    /** Coterie and the other stores. */
     List<ExperimentResult> compareWithOtherStores() throws IOException, InterruptedException {
         ExperimentResult writes = compare("writes", "Only writes", withMix(Mix.W, storeCases));
         List<Testbed.Case> withDefaults = new ArrayList<>(storeCases);
@@ -81,8 +80,8 @@ final class StoreComparison {
     }
 
     /**
-     * Coterie by itself. The other stores are to have ended, since what they flush and compact
-     * would be in its tail and among its disk's bytes.
+     * The other stores must be stopped first, because their flushes and compactions would distort
+     * Coterie's tail latency and disk writes.
      */
     List<ExperimentResult> measureCoterieAlone(SystemUnderTest bareServer)
             throws IOException, InterruptedException {
@@ -118,7 +117,7 @@ final class StoreComparison {
                 testbed.measureInterleaved(List.of(batches, coterieCase)));
     }
 
-    /** Of the other stores only etcd is linearizable. */
+    /** Compares only with etcd, because the other stores are not linearizable here. */
     private List<ExperimentResult> compareStrongKeys() throws IOException, InterruptedException {
         Testbed.Case strong = newCase(STRONG_LABEL, coterieCase.trial().servers(), BUCKET);
         strong = strong.with(strongVariant(Mix.A)).preload();
@@ -142,8 +141,8 @@ final class StoreComparison {
     }
 
     /**
-     * The first case over each other one. A first turn is not counted: it has the compilers see the
-     * load.
+     * Measures the cases, and reports the throughput of the first relative to each of the others.
+     * An unmeasured first run warms up the JIT compilers.
      */
     private ExperimentResult compare(String name, String title, List<Testbed.Case> cases)
             throws IOException, InterruptedException {
@@ -185,7 +184,8 @@ final class StoreComparison {
         List<String> ratios = new ArrayList<>();
         List<VariantSummary> rows = new ArrayList<>();
         Duration duration = testbed.size().jitWarmup().multipliedBy(2);
-        // The first two long batches make the commit log grow, and a new segment is written twice.
+        // Unmeasured: the commit log grows during the first two long flushes, and a new segment is
+        // written twice.
         VariantSummary _ =
                 testbed.measureSustained(
                         coterieCase.with(strictVariant(COTERIE_LABEL, Mix.W, 2)), duration);
@@ -202,8 +202,10 @@ final class StoreComparison {
             double ratio = (DiskWrites.bytesSinceBoot() - before) / writes / Testbed.VALUE_BYTES;
             ratios.add(
                     Double.isNaN(ratio)
-                            ? "the system does not tell"
-                            : format("%s: %.1f times the clients' bytes", load.name(), ratio));
+                            ? "disk write counters are unavailable"
+                            : format(
+                                    "%s: %.1f times the bytes that clients wrote",
+                                    load.name(), ratio));
             rows.add(row);
         }
         return new ExperimentResult(

@@ -67,7 +67,7 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
         none
     }
 
-    /** Made by the command line. */
+    /** Called by picocli. */
     public StoreComparisonCommand() {}
 
     @Override

@@ -31,14 +31,14 @@ record Testbed(
         long seed,
         ProgressPrinter progress) {
 
-    /** In each cluster. */
+    /** The number of nodes in each cluster. */
     static final int NODES = 3;
 
     static final int VALUE_BYTES = 1024;
 
     /**
-     * Clients of a fixed rate: enough that none is waited for while the cluster keeps up, and few
-     * enough that a generator on the same cores bears them.
+     * Enough that an idle client is available while the cluster keeps up, but few enough for a load
+     * generator that shares the cluster's cores.
      */
     static final int FIXED_RATE_CLIENTS = 512;
 
@@ -49,13 +49,13 @@ record Testbed(
     private static final int CONTEXTS_PER_CLIENT = 4096;
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** A load on a cluster, with the keys that it uses. */
+    /** One benchmark case: a load variant, the servers that receive it, and its keys. */
     record Case(LoadBenchmark bench, LoadBenchmark.Trial trial) {
         String name() {
             return trial.variant().name();
         }
 
-        /** An empty row for the runs of this case. */
+        /** Returns an empty summary for the runs of this case. */
         VariantSummary newSummary() {
             return new VariantSummary(name(), trial.variant().rate());
         }
@@ -64,19 +64,22 @@ record Testbed(
             return bench.measure(trial, run);
         }
 
-        /** The same keys under another load. */
+        /** Returns a case with the same keys and another load variant. */
         Case with(Variant variant) {
             return new Case(
                     bench, new LoadBenchmark.Trial(variant, trial.servers(), trial.contexts()));
         }
 
-        /** The same mix and quorums, with other clients and another key distribution. */
+        /**
+         * Returns a closed-loop case with the same mix and quorums, and the given key distribution
+         * and number of clients.
+         */
         Case closedLoop(String name, KeyDistribution.Name distribution, int clients) {
             Variant base = trial.variant();
             return with(new Variant(name, base.mix(), distribution, clients, 0, base.quorums()));
         }
 
-        /** The same load at a fixed rate. */
+        /** Returns a case that sends this load at a fixed rate. */
         Case atRate(String name, double perSecond) {
             Variant base = trial.variant();
             return with(
@@ -89,13 +92,13 @@ record Testbed(
                             base.quorums()));
         }
 
-        /** The same load, on other nodes of the cluster. */
+        /** Returns a case that sends this load to the given nodes of the same cluster. */
         Case withServers(SystemUnderTest servers) {
             return new Case(
                     bench, new LoadBenchmark.Trial(trial.variant(), servers, trial.contexts()));
         }
 
-        /** Gives each key its first value. */
+        /** Writes an initial value to every key. */
         Case preload() throws IOException, InterruptedException {
             if (!bench.preloadEmptyBucket(trial, PARTITIONS)) {
                 throw new IOException("some keys could not be loaded");
@@ -108,7 +111,7 @@ record Testbed(
         return new ProcessCluster(launcher).startServe(NODES, List.of());
     }
 
-    /** A load on keys that nobody has written. */
+    /** Creates a case without preloading its keys. Its clients share their causal contexts. */
     Case newCase(
             SystemUnderTest servers, String bucket, int keys, int valueBytes, Variant variant) {
         return newCase(servers, bucket, keys, valueBytes, variant, true);
@@ -144,12 +147,12 @@ record Testbed(
                 seed);
     }
 
-    /** A closed loop at the given quorums. */
+    /** Returns a closed-loop variant with the given quorums and the default key distribution. */
     Variant closedLoop(String name, Mix mix, int r, int w) {
         return new Variant(name, mix, distribution, CLIENTS, 0, quorums(r, w));
     }
 
-    /** The same on keys that are all as popular. */
+    /** Returns a closed-loop variant with uniformly distributed keys. */
     Variant uniformClosedLoop(String name, Mix mix, int r, int w) {
         return new Variant(name, mix, KeyDistribution.Name.uniform, CLIENTS, 0, quorums(r, w));
     }
@@ -160,7 +163,9 @@ record Testbed(
                 .with(ConsistencySettings.Setting.w, Integer.toString(w));
     }
 
-    /** Lets a cluster, and the generator, work for a while. */
+    /**
+     * Runs the load unmeasured, to warm up the JIT compilers of the nodes and the load generator.
+     */
     void warmUp(Case load) throws InterruptedException {
         warmUp(List.of(load));
     }
@@ -176,9 +181,9 @@ record Testbed(
     }
 
     /**
-     * Measures the cases in interleaved runs, and returns a row for each.
+     * Measures the cases in interleaved runs, and returns a summary for each.
      *
-     * @throws IOException if a node has ended meanwhile
+     * @throws IOException if a node has exited
      */
     List<VariantSummary> measureInterleaved(List<Case> cases)
             throws IOException, InterruptedException {
@@ -202,14 +207,15 @@ record Testbed(
     }
 
     /**
-     * Called once a load was measured.
+     * Call this after each measurement.
      *
-     * @throws IOException if a node has ended meanwhile: the figures would be of the others
+     * @throws IOException if a node has exited, because the results would cover only the remaining
+     *     nodes
      */
     void requireNodesAlive(Case load) throws IOException {
         if (load.trial().servers().cpuTime().totalCpuTime().isEmpty()) {
             throw new IOException(
-                    "a node has ended while '%s' was measured; an hs_err_pid*.log here may say why"
+                    "a node exited while '%s' was measured; check for hs_err_pid*.log"
                             .formatted(load.name()));
         }
     }

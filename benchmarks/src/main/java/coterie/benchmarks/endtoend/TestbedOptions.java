@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options that make a {@link Testbed}. */
+/** The command-line options that configure a {@link Testbed}. */
 final class TestbedOptions {
     @Option(names = "--short", description = "Fewer keys, shorter runs, fewer rates.")
     private boolean isShort;

@@ -31,7 +31,7 @@ final class ValueSizeExperiment {
             }
             String note =
                     format(
-                            "keys: at most %,d for each length, and %d MiB of values",
+                            "each value size uses at most %,d keys and %d MiB of values",
                             testbed.size().maxKeys(), testbed.size().maxBytes() >> 20);
             return new ExperimentResult(
                     "sizes",
@@ -58,7 +58,7 @@ final class ValueSizeExperiment {
                 mixed.with(testbed.closedLoop(size + ", B, R=2, W=2", Mix.B, 2, 2)),
                 mixed.with(testbed.closedLoop(size + ", C, R=2", Mix.C, 2, 2)),
                 mixed.with(testbed.closedLoop(size + ", C, R=1", Mix.C, 1, 2)),
-                // Nobody reads: popular keys would gather siblings that no write covers.
+                // Uniform keys, because without reads the popular keys would accumulate siblings.
                 mixed.with(testbed.uniformClosedLoop(size + ", W, W=2, uniform", Mix.W, 2, 2)));
     }
 

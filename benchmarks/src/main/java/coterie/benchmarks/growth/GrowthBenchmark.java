@@ -13,13 +13,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Measures request costs along one {@link GrowthDimension} after another. It loads all points of an
- * axis and then measures them in interleaved runs, so that background load affects them equally.
+ * Measures request costs along one axis ({@link GrowthDimension}) at a time. It loads all points of
+ * an axis and then measures them in interleaved runs, so that background load affects them equally.
  * All nodes of an axis run throughout its measurement; those that receive no requests are almost
  * idle.
  */
 final class GrowthBenchmark {
-    /** Nodes that have just been started compile what they do, which takes half of their time. */
+    /**
+     * The first warm-up is longer, because a new node spends half of its CPU time on JIT
+     * compilation.
+     */
     private static final int FIRST_WARMUP_FACTOR = 20;
 
     private final RunSettings settings;
@@ -29,10 +32,10 @@ final class GrowthBenchmark {
     /**
      * The number, concurrency and duration of the runs.
      *
-     * @param runs for each point and request type
-     * @param clients for each three nodes, each with one request in flight
-     * @param warmup before each run
-     * @param duration how long each run is measured
+     * @param runs the number of runs for each point and request type
+     * @param clients the number of clients per three nodes; each has one request in flight
+     * @param warmup the unmeasured period before each run
+     * @param duration the measured period of each run
      */
     record RunSettings(int runs, int clients, Duration warmup, Duration duration) {}
 
@@ -50,7 +53,7 @@ final class GrowthBenchmark {
         this.progress = progress;
     }
 
-    /** Measures all points of an axis; they come in the order given. */
+    /** Measures all points of an axis. The results are in the order of the values. */
     Map<Case, Runs<RunResult>> measure(GrowthDimension axis, List<Integer> values)
             throws IOException, InterruptedException {
         List<GrowthPoint> points = values.stream().map(axis::pointAt).toList();
@@ -102,7 +105,9 @@ final class GrowthBenchmark {
         return runs;
     }
 
-    /** As many for each node, so that as much of a node's work is done together. */
+    /**
+     * Scales the clients with the cluster, so that each node batches its work to the same degree.
+     */
     private int clients(GrowthPoint point) {
         return Math.ceilDiv(
                 settings.clients() * point.nodes().count(),

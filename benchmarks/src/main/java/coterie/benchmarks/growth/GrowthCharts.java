@@ -14,7 +14,7 @@ final class GrowthCharts {
 
     private GrowthCharts() {}
 
-    /** One for each axis that was measured, by its name. */
+    /** Returns a chart for each measured axis, keyed by the axis's label. */
     static Map<String, LineChart> of(Map<GrowthBenchmark.Case, Runs<RunResult>> costs) {
         Map<String, LineChart> charts = new LinkedHashMap<>();
         for (GrowthDimension axis : GrowthDimension.values()) {

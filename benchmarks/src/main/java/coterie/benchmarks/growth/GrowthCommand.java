@@ -79,7 +79,7 @@ public final class GrowthCommand extends BenchmarkCommand {
 
     @Mixin private final TableOptions tables = new TableOptions();
 
-    /** Made by the command line. */
+    /** Called by picocli. */
     public GrowthCommand() {}
 
     @Override

@@ -7,7 +7,7 @@ import java.util.Locale;
 
 /** The variable that a growth benchmark increases while everything else stays fixed. */
 enum GrowthDimension {
-    /** Of 100 bytes each. */
+    /** The number of keys, each with a value of 100 bytes. */
     KEYS("keys", 100_000) {
         @Override
         List<Integer> defaultValues(boolean isShort) {
@@ -21,14 +21,15 @@ enum GrowthDimension {
             return new GrowthPoint(this, keys, ClusterSize.THREE_NODES, BucketContents.of(keys));
         }
 
-        // The depth of the trees on disk is that of everything that is in them.
+        // Points cannot share a cluster, because the depth of a B+ tree depends on the keys of all
+        // buckets.
         @Override
         boolean needsClusterPerPoint() {
             return true;
         }
     },
 
-    /** Values of a key that are kept side by side, of 100 bytes each. */
+    /** The number of siblings of each key, of 100 bytes each. */
     SIBLINGS("siblings", 1) {
         @Override
         List<Integer> defaultValues(boolean isShort) {
@@ -65,7 +66,7 @@ enum GrowthDimension {
         }
     },
 
-    /** Nodes in one process, the number of replicas staying at three. */
+    /** The number of nodes, all in one process. Each key always has three replicas. */
     NODES("nodes", 3) {
         @Override
         List<Integer> defaultValues(boolean isShort) {
@@ -87,7 +88,7 @@ enum GrowthDimension {
         }
     },
 
-    /** Into which the ring is cut. */
+    /** The number of partitions in the ring. */
     PARTITIONS("partitions", 64) {
         @Override
         List<Integer> defaultValues(boolean isShort) {
@@ -120,39 +121,40 @@ enum GrowthDimension {
         this.baselineValue = baselineValue;
     }
 
-    /** Those that are measured where nobody chooses, from the least. */
+    /** Returns the values that are measured by default, in ascending order. */
     abstract List<Integer> defaultValues(boolean isShort);
 
-    /** All that is measured where this has grown so far. */
+    /** Returns the cluster size and data to measure for this value of the variable. */
     abstract GrowthPoint pointAt(int value);
 
-    /** Whether each point of it needs nodes of its own. */
     boolean needsClusterPerPoint() {
         return false;
     }
 
-    /** Of what there are so many. */
+    /** Returns the unit of the values, for axis labels and table headings. */
     String unit() {
         return unit;
     }
 
-    /** The value that others are compared with, where it is among those measured. */
+    /**
+     * Returns the baseline value for ratios. It applies only if it is among the measured values.
+     */
     int baselineValue() {
         return baselineValue;
     }
 
-    /** The heading of its table. */
+    /** Returns the title of this dimension's table and chart. */
     String title() {
         return switch (this) {
             case KEYS -> "Number of keys, of 100 bytes each";
-            case SIBLINGS -> "Siblings of a key, of 100 bytes each";
-            case BYTES -> "Bytes of a value";
-            case NODES -> "Number of nodes, 100,000 keys, as many clients for each node";
+            case SIBLINGS -> "Siblings per key, of 100 bytes each";
+            case BYTES -> "Value size in bytes";
+            case NODES -> "Number of nodes, 100,000 keys, constant clients per node";
             case PARTITIONS -> "Number of partitions, 100,000 keys";
         };
     }
 
-    /** As it is chosen on the command line. */
+    /** Returns the name on the command line. */
     String label() {
         return name().toLowerCase(Locale.ROOT);
     }

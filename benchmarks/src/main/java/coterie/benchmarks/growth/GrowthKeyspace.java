@@ -17,11 +17,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class GrowthKeyspace {
     /**
-     * So many keys are written at most, evenly chosen from all, so that their contexts can be kept.
+     * Writes go to an evenly spaced subset of at most this many keys, so that their contexts fit in
+     * memory.
      */
     static final int MAX_WRITTEN_KEYS = 100_000;
 
-    /** A page holds about ten small values, so hardly one of them is left out. */
+    /** An LMDB page holds about ten small values, so this stride touches almost every page. */
     private static final int SCAN_STRIDE = 3;
 
     private final GrowthPoint.BucketContents contents;
@@ -34,7 +35,7 @@ final class GrowthKeyspace {
         this.contexts = new @Nullable String[contents.keys() / stride];
     }
 
-    /** Reads of any key, all equally often, without end. */
+    /** Returns an endless workload of uniformly random reads. */
     Workload readWorkload(RandomGenerator random) {
         return new ResponseIgnoringWorkload() {
             @Override
@@ -45,10 +46,10 @@ final class GrowthKeyspace {
     }
 
     /**
-     * Writes of the client's own keys, all equally often, without end.
+     * Returns an endless workload of uniformly random writes to the client's own keys.
      *
-     * @param client its number, from 0
-     * @param clients how many there are
+     * @param client the client's index, from 0
+     * @param clients the number of clients
      * @throws IllegalArgumentException if there are fewer keys than clients
      */
     Workload writeWorkload(int client, int clients, RandomGenerator random) {
@@ -56,7 +57,7 @@ final class GrowthKeyspace {
             throw new IllegalArgumentException(
                     String.format(
                             Locale.ROOT,
-                            "%d clients cannot write %d keys without meeting",
+                            "%d clients need a key each, but there are only %d keys",
                             clients,
                             contexts.length));
         }
@@ -90,10 +91,8 @@ final class GrowthKeyspace {
     }
 
     /**
-     * Reads of every third key, once, in the order in which nodes keep them, so that each finds its
-     * page next to the last one's. An answer is not asked what it says.
-     *
-     * @return what each client does; the clients share it
+     * Returns a workload, shared by all clients, that reads every third key once. It reads in
+     * storage order, so consecutive reads touch adjacent pages.
      */
     Workload cacheWarmingScan(PreloadOrder order) {
         AtomicInteger nextPosition = new AtomicInteger();
@@ -106,7 +105,10 @@ final class GrowthKeyspace {
         };
     }
 
-    /** Gives every key of an empty bucket its siblings; the clients share it. */
+    /**
+     * Returns a workload, shared by all clients, that writes the siblings of every key to an empty
+     * bucket.
+     */
     PreloadWorkload preloadWorkload(PreloadOrder order) {
         return PreloadWorkload.ofSiblings(order, contents.siblings(), this::storeContext);
     }

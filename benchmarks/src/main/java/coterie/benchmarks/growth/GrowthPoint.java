@@ -5,7 +5,7 @@ import coterie.ring.Partitioner;
 import java.util.Locale;
 
 /**
- * One value of an {@link GrowthDimension}, with the cluster and the data that are measured for it.
+ * One value of a {@link GrowthDimension}, with the cluster and the data that are measured for it.
  *
  * @param value the value of the growing variable
  * @param nodes the cluster's size
@@ -25,8 +25,7 @@ record GrowthPoint(GrowthDimension axis, int value, ClusterSize nodes, BucketCon
         static final ClusterSize THREE_NODES = new ClusterSize(3, 64);
 
         /**
-         * @throws IllegalArgumentException where there are fewer than replicas, or no such number
-         *     of partitions
+         * @throws IllegalArgumentException if the number of nodes or of partitions is invalid
          */
         ClusterSize {
             requireRange("nodes", 3, count, MAX_NODES);
@@ -37,15 +36,16 @@ record GrowthPoint(GrowthDimension axis, int value, ClusterSize nodes, BucketCon
     /**
      * The size of the data in a bucket.
      *
-     * @param siblings of each key
-     * @param valueBytes length of each sibling
+     * @param siblings the number of siblings of each key
+     * @param valueBytes the length of each sibling
      */
     record BucketContents(int keys, int siblings, int valueBytes) {
         static final int SMALL_VALUE_BYTES = 100;
         static final int FEW_KEYS = 1_000;
 
         /**
-         * @throws IllegalArgumentException where nodes would reject it, or it cannot be loaded
+         * @throws IllegalArgumentException if a size exceeds the limits of the nodes or of the
+         *     preloader
          */
         BucketContents {
             requireRange("keys", 1, keys, PreloadOrder.MAX_KEYS);
@@ -53,7 +53,7 @@ record GrowthPoint(GrowthDimension axis, int value, ClusterSize nodes, BucketCon
             requireRange("bytes", 1, valueBytes, MAX_VALUE_BYTES);
         }
 
-        /** So many keys, each with one small value. */
+        /** Returns contents in which each key has one small value. */
         static BucketContents of(int keys) {
             return new BucketContents(keys, 1, SMALL_VALUE_BYTES);
         }
@@ -64,7 +64,7 @@ record GrowthPoint(GrowthDimension axis, int value, ClusterSize nodes, BucketCon
             throw new IllegalArgumentException(
                     String.format(
                             Locale.ROOT,
-                            "%,d %s: %,d to %,d can be measured",
+                            "%,d %s: must be from %,d to %,d",
                             actual,
                             name,
                             min,

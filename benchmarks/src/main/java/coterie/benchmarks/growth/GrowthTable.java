@@ -21,8 +21,8 @@ final class GrowthTable {
     private final List<String> failedAxes;
 
     /**
-     * @param costs in the order in which they are to stand
-     * @param failedAxes axes that could not be measured
+     * @param costs the results, in the order of printing
+     * @param failedAxes the axes that could not be measured
      */
     GrowthTable(Map<Case, Runs<RunResult>> costs, List<String> failedAxes) {
         this.costs = costs;

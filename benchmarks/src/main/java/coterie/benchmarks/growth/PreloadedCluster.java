@@ -39,7 +39,10 @@ final class PreloadedCluster implements AutoCloseable {
     private static final List<String> LOADING_SETTINGS =
             List.of("--storage.durability=async", "--storage.sync-interval=2s");
 
-    /** A quicker collector, whose pauses nobody minds, and no assertions: a third less work. */
+    /**
+     * A throughput collector and disabled assertions save a third of the CPU time. Pauses do not
+     * matter during loading.
+     */
     private static final List<String> LOADING_FLAGS =
             List.of("-XX:-UseZGC", "-XX:+UseParallelGC", "-Xmx1g", "-da:coterie...");
 
@@ -51,9 +54,9 @@ final class PreloadedCluster implements AutoCloseable {
     private final SplittableRandom random = new SplittableRandom(1);
 
     /**
-     * Nodes that have not been started.
+     * Creates the cluster without starting its nodes.
      *
-     * @param launcher runs Coterie's commands
+     * @param launcher the command that runs Coterie
      */
     PreloadedCluster(GrowthPoint.ClusterSize nodes, List<String> launcher) throws IOException {
         this.nodes = nodes;
@@ -62,8 +65,8 @@ final class PreloadedCluster implements AutoCloseable {
     }
 
     /**
-     * Starts them, loads the points, starts them again, and has them read most pages once, so that
-     * it is memory that is measured and not the disk.
+     * Starts the nodes, loads the points' data, restarts the nodes, and warms the page cache, so
+     * that disk reads do not affect the measurement.
      *
      * @throws IOException if the nodes do not start, or a key cannot be loaded
      */
@@ -74,7 +77,7 @@ final class PreloadedCluster implements AutoCloseable {
             load(point, progress);
         }
         if (!cluster.stop(TIMEOUT)) {
-            throw new IOException("the cluster did not stop as it should");
+            throw new IOException("the cluster did not shut down cleanly");
         }
         start(List.of(), List.of());
         for (GrowthPoint point : points) {
@@ -121,7 +124,7 @@ final class PreloadedCluster implements AutoCloseable {
         keyspaces.put(point, keyspace);
     }
 
-    /** All replicas of a key read it. */
+    /** Reads with R = all, so that every replica caches its pages. */
     private void warmPageCache(GrowthPoint point, SystemUnderTest servers)
             throws InterruptedException {
         Workload scan = Objects.requireNonNull(keyspaces.get(point)).cacheWarmingScan(order(point));
@@ -138,7 +141,7 @@ final class PreloadedCluster implements AutoCloseable {
         return new PreloadOrder(point.bucket(), point.contents().keys(), nodes.partitions());
     }
 
-    /** Many where there are many keys: then many writes share a commit. */
+    /** Uses more clients for more keys, so that more writes share each commit. */
     private int loadingClients(int keys) {
         return Math.clamp(keys / KEYS_PER_CLIENT, MIN_CLIENTS, MAX_CONNECTIONS / nodes.count());
     }

@@ -16,7 +16,7 @@ public final class Ports {
 
     private Ports() {}
 
-    /** Returns consecutive ports that are free now, from a random one on. */
+    /** Returns consecutive ports that are currently free, starting at a random port. */
     public static List<Integer> findFree(int count) throws BindException {
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             int first = ThreadLocalRandom.current().nextInt(MIN_PORT, MAX_PORT - count);
@@ -25,7 +25,7 @@ public final class Ports {
                 return ports;
             }
         }
-        throw new BindException("no " + count + " free ports");
+        throw new BindException("cannot find " + count + " consecutive free ports");
     }
 
     private static boolean isFree(int port) {

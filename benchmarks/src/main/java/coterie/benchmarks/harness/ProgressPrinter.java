@@ -14,7 +14,6 @@ public final class ProgressPrinter {
         this.out = out;
     }
 
-    /** Announces a run. */
     public void announceRun(String name, int run, int runs) {
         println(format("run %d of %d: %s", run, runs, name));
     }

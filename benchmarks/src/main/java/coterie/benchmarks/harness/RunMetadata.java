@@ -23,9 +23,9 @@ final class RunMetadata {
     private RunMetadata() {}
 
     /**
-     * One line each.
+     * Returns one line for each property.
      *
-     * @param command as it would be typed
+     * @param command the command line that started the benchmark
      */
     static List<String> of(String command) throws InterruptedException {
         Runtime runtime = Runtime.getRuntime();
@@ -39,7 +39,7 @@ final class RunMetadata {
                         + " s",
                 String.format(
                         Locale.ROOT,
-                        "machine: %d cores (%s), %s %s, load average %.1f in the end",
+                        "machine: %d cores (%s), %s %s, load average %.1f at the end",
                         runtime.availableProcessors(),
                         cpuModel(),
                         System.getProperty("os.name"),
@@ -59,7 +59,7 @@ final class RunMetadata {
                 "JVM flags: " + flags());
     }
 
-    /** Those that change how code runs; not those that only let it do something. */
+    /** Returns the JVM flags that affect performance, omitting those that only grant access. */
     private static String flags() {
         return ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(flag -> flag.startsWith("-XX:") || flag.startsWith("-ea"))

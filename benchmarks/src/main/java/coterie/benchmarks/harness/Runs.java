@@ -8,8 +8,8 @@ import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 
 /**
- * The results of repeated runs of one case, with the median and spread of any of their figures. A
- * figure that a run could not measure is NaN, and sorts last. Statistics need at least one run.
+ * The results of repeated runs of one case, with the median and spread of any metric. A metric that
+ * a run could not measure is NaN, and sorts last. Statistics need at least one run.
  *
  * @param <R> the result of one run
  */
@@ -32,14 +32,14 @@ public class Runs<R> {
         return Collections.unmodifiableList(results);
     }
 
-    /** The median; NaN if at least half of the runs lack the figure. */
+    /** The median; NaN if at least half of the runs lack the metric. */
     public double median(ToDoubleFunction<R> metric) {
         double[] sorted = sorted(metric);
         int half = sorted.length / 2;
         return sorted.length % 2 == 1 ? sorted[half] : (sorted[half - 1] + sorted[half]) / 2;
     }
 
-    /** The median; NaN if any run lacks the figure. */
+    /** The median; NaN if any run lacks the metric. */
     public double medianIfAllMeasured(ToDoubleFunction<R> metric) {
         return Double.isNaN(max(metric)) ? Double.NaN : median(metric);
     }
@@ -57,7 +57,7 @@ public class Runs<R> {
         return sorted(metric)[results.size() - 1];
     }
 
-    /** The range as a share of the median. */
+    /** The range as a fraction of the median. */
     public double spread(ToDoubleFunction<R> metric) {
         return (max(metric) - min(metric)) / median(metric);
     }
@@ -66,7 +66,6 @@ public class Runs<R> {
         return results.stream().mapToLong(count).sum();
     }
 
-    /** The median with the minimum and maximum. */
     public MeasuredValue medianWithRange(ToDoubleFunction<R> metric) {
         return new MeasuredValue(median(metric), min(metric), max(metric));
     }

@@ -29,13 +29,13 @@ public final class TableOptions {
             description = "Also write the results to this directory, as Markdown and CSV.")
     private @Nullable Path output;
 
-    /** Made by the command line. */
+    /** Called by picocli. */
     public TableOptions() {}
 
     /**
-     * A command as it would be typed.
+     * Formats a command line, quoting arguments for a shell.
      *
-     * @param arguments that follow {@code ./coterie}
+     * @param arguments the arguments of {@code ./coterie}
      */
     public static String shellCommand(List<String> arguments) {
         return arguments.stream()
@@ -43,19 +43,17 @@ public final class TableOptions {
                 .collect(Collectors.joining(" ", "./coterie ", ""));
     }
 
-    /** Whether they go to files, too. */
     public boolean hasOutputDirectory() {
         return output != null;
     }
 
     /**
-     * Prints the circumstances and the table, and writes both, the CSV, and the charts, where that
-     * was asked. The Markdown shows the charts below the tables. It is written last: where it names
-     * a commit, all of the files are of that commit.
+     * Prints the run's metadata and the Markdown tables. With {@code --output}, also writes the
+     * CSV, the charts, and a Markdown file that shows the charts below the tables. The Markdown
+     * file is written last, so the commit that it names applies to all the files.
      *
-     * @param name of the files, without their endings
-     * @param charts by what stands behind {@code name-} in the names of their files, in the order
-     *     in which they are shown
+     * @param name the base name of the files
+     * @param charts the charts in display order; each is written to {@code name-key.svg}
      */
     public void write(
             String name,

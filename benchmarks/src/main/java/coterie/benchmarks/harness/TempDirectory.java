@@ -34,7 +34,9 @@ public record TempDirectory(Path path) implements AutoCloseable {
             delete(path);
         } catch (IOException e) {
             System.getLogger(TempDirectory.class.getName())
-                    .log(System.Logger.Level.WARNING, path + " stays: " + e.getMessage());
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "cannot delete " + path + ": " + e.getMessage());
         }
     }
 }

@@ -24,16 +24,15 @@ public final class AdminProbe implements AutoCloseable {
     private final ObjectMapper json = new ObjectMapper();
     private final List<Endpoint> endpoints;
 
-    /** Of the nodes at these addresses. */
     public AdminProbe(List<Endpoint> endpoints) {
         this.endpoints = endpoints;
     }
 
     /**
-     * The process ids of the nodes, as they tell them; none where a node does not, or runs on
-     * another machine, whose ids would name other processes here.
+     * Returns a reader of the nodes' CPU time, using the process ids that they report. It has no
+     * processes if a node reports no id or runs on another machine.
      *
-     * @throws IOException if a node cannot be reached
+     * @throws IOException if a node is unreachable
      */
     public CpuTimeReader cpuTime() throws IOException, InterruptedException {
         TreeSet<Long> pids = new TreeSet<>();
@@ -48,10 +47,10 @@ public final class AdminProbe implements AutoCloseable {
     }
 
     /**
-     * Who holds each key of a benchmark, according to the ring as it is now.
+     * Returns a routing that sends each key to its replicas in the current ring.
      *
-     * @throws IOException if no node can be asked
-     * @throws IllegalArgumentException if a key has no holder among the endpoints
+     * @throws IOException if the first node is unreachable
+     * @throws IllegalArgumentException if a key has no replica among the endpoints
      */
     public Routing.ToReplicas replicaRouting(String bucket, int keys)
             throws IOException, InterruptedException {
@@ -81,9 +80,9 @@ public final class AdminProbe implements AutoCloseable {
         }
         if (replicas.isEmpty()) {
             throw new IllegalArgumentException(
-                    "no holder of partition "
+                    "no replica of partition "
                             + partition.path("id")
-                            + " is among the addresses given; give those of all members");
+                            + " is among the given URLs; pass the URLs of all nodes");
         }
         return replicas.stream().mapToInt(Integer::intValue).toArray();
     }
@@ -120,24 +119,27 @@ public final class AdminProbe implements AutoCloseable {
         return get(endpoints.get(node), "/v1/node").at("/antiEntropy/trees/rebuilding").intValue();
     }
 
-    /** Whether a node started empty, and has not yet compared all its partitions. */
+    /**
+     * Whether a node started empty, and anti-entropy repair has not yet verified all its
+     * partitions.
+     */
     public boolean isRefilling(int node) throws IOException, InterruptedException {
         return !get(endpoints.get(node), "/v1/hints").path("unverified").isEmpty();
     }
 
     /**
-     * A document that a node shows.
+     * Fetches a JSON document from a node.
      *
-     * @throws IOException if it does not
+     * @throws IOException if the request fails
      */
     JsonNode get(Endpoint endpoint, String path) throws IOException, InterruptedException {
         return sendForJson(HttpRequest.newBuilder(endpoint.resolve(path)));
     }
 
     /**
-     * Asks a node to begin something.
+     * Sends a POST without a body.
      *
-     * @throws IOException if it does not
+     * @throws IOException if the request fails
      */
     void post(Endpoint endpoint, String path) throws IOException, InterruptedException {
         JsonNode _ =
@@ -168,7 +170,7 @@ public final class AdminProbe implements AutoCloseable {
         HttpRequest request = builder.timeout(TIMEOUT).build();
         HttpResponse<byte[]> response = send(request);
         if (response.statusCode() / STATUS_CLASS_DIVISOR != SUCCESS_STATUS_CLASS) {
-            throw new IOException(request.uri() + " answered " + response.statusCode());
+            throw new IOException(request.uri() + " returned status " + response.statusCode());
         }
         return json.readTree(response.body());
     }

@@ -11,16 +11,22 @@ import java.util.function.LongConsumer;
  */
 sealed interface ArrivalSchedule {
 
-    /** The intended start of the next request, should it be sent at {@code now}. */
+    /** Returns the intended start time of the next request. */
     long nextNanos(long now);
 
-    /** The next request has been sent. */
+    /** Moves on to the next request, after the current one was sent or dropped. */
     void advance();
 
-    /** Tells of each request that is too late to be sent at {@code now}, and will not be. */
+    /**
+     * Drops the requests that are too late to be sent, and passes their intended start times to the
+     * callback.
+     */
     default void dropOverdue(long now, LongConsumer onDropped) {}
 
-    /** Tells of each request that was due before {@code nanos} and has not been sent. */
+    /**
+     * Drops the unsent requests that were due before {@code nanos}, and passes their intended start
+     * times to the callback.
+     */
     default void dropDueBefore(long nanos, LongConsumer onDropped) {}
 
     /** Each client sends its next request as soon as it has the response to its last one. */
@@ -46,7 +52,7 @@ sealed interface ArrivalSchedule {
 
         /**
          * @param firstNanos when the first request is due
-         * @param profile the last rate of which goes on for ever
+         * @param profile the rates; the last one continues indefinitely
          */
         FixedRate(long firstNanos, RateProfile profile) {
             this.profile = profile;

@@ -11,13 +11,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A minimal Vert.x HTTP server that returns the same bytes for every request, as a baseline for a
- * node. It runs in its own process so that its CPU time can be told from the generator's.
+ * node. It runs in its own process so that its CPU time can be separated from the load generator's.
  */
 final class BareServer extends VerticleBase {
-    /** What it prints before the port once it serves. */
+    /** The prefix of the output line that announces the server's port. */
     static final String READY = "ready ";
 
-    /** To Vert.x any negative number means a free port, and the same number the same port. */
+    /**
+     * For a negative port, Vert.x picks a free one, which all servers with the same number share.
+     */
     private static final int SHARED_PORT = -1;
 
     private final Buffer body;
@@ -44,7 +46,7 @@ final class BareServer extends VerticleBase {
         vertx.deployVerticle(() -> new BareServer(body, port), eventLoops).await();
         System.out.println(READY + port);
         while (System.in.read() >= 0) {
-            // Nothing is expected but the end.
+            // Discard the input until end of file.
         }
         vertx.close().await();
     }

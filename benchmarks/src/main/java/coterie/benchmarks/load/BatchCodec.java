@@ -8,12 +8,12 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends each operation as a batch for consecutive keys. A batch counts with the highest status of
- * its keys.
+ * Sends each operation as a batch for consecutive keys. The status of a batch is the highest status
+ * of its keys.
  */
 public final class BatchCodec implements WireProtocol.ClientCodec {
 
-    /** Room for a line without its value. */
+    /** An upper bound on the length of a request line, excluding its value. */
     private static final int LINE_BYTES = 128;
 
     /** Where the status begins in each line of a response. */
@@ -44,13 +44,16 @@ public final class BatchCodec implements WireProtocol.ClientCodec {
         this.body = ByteBuffer.allocate(maxRequestBytes(keysPerBatch, valueBytes));
     }
 
-    /** Batches of so many keys, with the bucket's quorums. */
+    /** Returns a protocol that sends batches with the bucket's default quorums. */
     public static WireProtocol protocol(int keysPerBatch, int valueBytes) {
         return (endpoint, bucket, _, _) ->
                 new BatchCodec(endpoint, bucket, keysPerBatch, valueBytes);
     }
 
-    /** The value size with which a load has room for such a batch. */
+    /**
+     * Returns the maximum size of a batch. Use it as the load's value size, so that the request
+     * buffers are large enough.
+     */
     public static int maxRequestBytes(int keysPerBatch, int valueBytes) {
         return keysPerBatch * (LINE_BYTES + valueBytes * 4 / 3);
     }

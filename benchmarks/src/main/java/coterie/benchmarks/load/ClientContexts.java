@@ -13,24 +13,27 @@ public final class ClientContexts {
     private boolean isPreloaded;
 
     /**
-     * None yet.
+     * Creates an empty set of contexts.
      *
-     * @param keys how many keys there are
-     * @param maxPerClient how many a client holds at most that keeps them to itself
+     * @param keys the number of keys
+     * @param maxPerClient the capacity of each client's private cache
      */
     public ClientContexts(int keys, int maxPerClient) {
         this.byKey = new @Nullable String[keys];
         this.maxPerClient = maxPerClient;
     }
 
-    /** For clients that keep theirs themselves, of keys that all hold a value. */
+    /**
+     * Returns a placeholder for workloads that track their own contexts and have preloaded all
+     * keys.
+     */
     static ClientContexts placeholder() {
         ClientContexts contexts = new ClientContexts(1, 1);
         contexts.isPreloaded = true;
         return contexts;
     }
 
-    /** Those of the client of the given number. */
+    /** Returns the private cache of the client with this index. */
     ContextCache forClient(int client) {
         while (byClient.size() <= client) {
             byClient.add(new LruContextCache(maxPerClient, byKey));
@@ -39,8 +42,8 @@ public final class ClientContexts {
     }
 
     /**
-     * What all clients know together: of every key the context of its last answer, so that a write
-     * covers all but what is in progress at the same time. May be used by several threads.
+     * Returns a cache that all clients share. It holds the context of each key's latest response,
+     * so a write supersedes all but concurrent writes. Several threads may use it.
      */
     ContextCache shared() {
         return new ContextCache() {
@@ -56,13 +59,15 @@ public final class ClientContexts {
         };
     }
 
-    /** A loading that leaves behind the contexts from which every client begins. */
+    /**
+     * Returns a workload that preloads the keys, and stores the contexts that every client starts
+     * with.
+     */
     PreloadWorkload preloadWorkload(int valueBytes, boolean isBucketEmpty, IntUnaryOperator order) {
         isPreloaded = true;
         return PreloadWorkload.ofValues(byKey, valueBytes, isBucketEmpty, order);
     }
 
-    /** Whether every key has been given a value. */
     boolean isPreloaded() {
         return isPreloaded;
     }

@@ -19,19 +19,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientLoop implements Callable<IntervalStats> {
     /*
-     * A selector of the JDK itself and not a client library, because the generator shares the cores with the servers:
-     * what it spends on a request is missing there. It has no fair queueing, pipelining or TLS, and needs none.
-     *
-     * A selector waits in whole milliseconds, which is too coarse to start requests on time. While the next request
-     * is due within one, the loop therefore looks for answers every PAUSE_NANOS instead. Only a fixed rate with idle
-     * clients comes there; a closed loop always has something to send or all clients waiting.
+     * The loop uses a JDK selector instead of a client library, because it shares its cores with
+     * the servers and must use little CPU time. It needs no fair queueing, pipelining or TLS. A
+     * selector waits in whole milliseconds, which is too coarse to start requests on time. If the
+     * next request is due in less than a millisecond, the loop therefore polls for responses at
+     * this interval. That happens only at a fixed rate, because a closed loop has no idle clients.
      */
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
-    /** How often the clients are searched for one whose answer does not come. */
+    /** How often the requests in flight are checked for timeouts. */
     private static final long TIMEOUT_CHECK_MILLIS = 100;
 
-    /** How long a client rests whose connection failed. */
+    /** How long a client waits after its connection failed. */
     static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final int INPUT_BYTES = 256 * 1024;
@@ -48,8 +47,8 @@ final class ClientLoop implements Callable<IntervalStats> {
     private int inFlight;
 
     /**
-     * @param timeoutNanos how long to wait for an answer
-     * @param intervalStats count what lies in the window
+     * @param timeoutNanos how long to wait for a response
+     * @param intervalStats records the operations that were due within the window
      */
     ClientLoop(
             List<LoadClient> clients,
@@ -66,8 +65,8 @@ final class ClientLoop implements Callable<IntervalStats> {
     }
 
     /**
-     * Runs until the window is over, or all clients are out of work, and every request sent has
-     * ended.
+     * Sends requests until the window ends or all workloads are exhausted, and then waits for the
+     * requests in flight.
      */
     @Override
     public IntervalStats call() throws IOException {
@@ -86,7 +85,7 @@ final class ClientLoop implements Callable<IntervalStats> {
         }
     }
 
-    /** Sends what is due, as far as clients are idle; false once nothing more is to be sent. */
+    /** Assigns due requests to idle clients. Returns false once there is nothing more to send. */
     private boolean sendDueRequests(Selector selector, long now) {
         if (window.hasEndedAt(now)) {
             return false;
@@ -181,7 +180,10 @@ final class ClientLoop implements Callable<IntervalStats> {
         return first != null && now - first.backoffEndNanos() >= 0 ? clientsInBackoff.poll() : null;
     }
 
-    /** The servers did not keep up with the rate, so that no client was free. */
+    /**
+     * Counts a request for which no client was idle, because the servers did not keep up with the
+     * rate.
+     */
     private void onDropped(long intendedNanos) {
         recordFailure("not sent in time", intendedNanos);
     }

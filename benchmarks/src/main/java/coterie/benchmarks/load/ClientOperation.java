@@ -20,12 +20,10 @@ public record ClientOperation(Kind kind, int key, @Nullable String context) {
         WRITE
     }
 
-    /** Reads a key. */
     public static ClientOperation read(int key) {
         return new ClientOperation(Kind.READ, key, null);
     }
 
-    /** Writes a key, with the context that its client holds of it, if any. */
     public static ClientOperation write(int key, @Nullable String context) {
         return new ClientOperation(Kind.WRITE, key, context);
     }

@@ -6,7 +6,7 @@ import picocli.CommandLine.Option;
 
 /** The command-line options that select the cluster under test. */
 public final class ClusterOptions {
-    /** Where {@code ./coterie dev} has its first node. */
+    /** The HTTP port of the first node of {@code ./coterie dev}. */
     public static final int FIRST_PORT = 8101;
 
     @Option(
@@ -34,9 +34,9 @@ public final class ClusterOptions {
     private List<Long> serverPids = List.of();
 
     /**
-     * The cluster that the options name.
+     * Returns the cluster that the options select.
      *
-     * @throws IOException if it cannot be asked what must be known
+     * @throws IOException if its ring or process ids are needed and cannot be fetched
      */
     public SystemUnderTest cluster(String bucket, int keys)
             throws IOException, InterruptedException {

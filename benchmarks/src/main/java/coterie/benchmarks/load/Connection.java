@@ -24,9 +24,7 @@ final class Connection {
     private @Nullable SelectionKey key;
     private @Nullable ByteBuffer request;
 
-    /**
-     * A connection of the client, not opened yet; the selector's keys have it as their attachment.
-     */
+    /** Creates an unopened connection. Once open, it is the attachment of its selection key. */
     Connection(
             Endpoint endpoint,
             LoadClient client,
@@ -41,9 +39,9 @@ final class Connection {
     }
 
     /**
-     * Sends a request, which stays the connection's until it is answered.
+     * Encodes and sends a request. The connection owns the buffer until the response arrives.
      *
-     * @throws IOException if that is known at once to be impossible; the connection is closed then
+     * @throws IOException if sending fails immediately, which closes the connection
      */
     void send(ClientOperation operation, ByteBuffer request, Selector selector) throws IOException {
         this.request = request;
@@ -62,11 +60,12 @@ final class Connection {
     }
 
     /**
-     * Goes on with whatever the selector found the channel ready for.
+     * Continues connecting, writing or reading after the selector has reported the channel as
+     * ready.
      *
-     * @param input where bytes are read to
-     * @return the answer, if that is complete now
-     * @throws IOException if the connection failed; it is closed then
+     * @param input a scratch buffer for reading
+     * @return the response, or null if it is not complete yet
+     * @throws IOException if the connection failed, which closes it
      */
     @Nullable ServerResponse onReady(ByteBuffer input) throws IOException {
         SocketChannel socket = channel;
@@ -87,7 +86,7 @@ final class Connection {
         }
     }
 
-    /** Closes the channel; a request in flight is forgotten. */
+    /** Closes the channel, and discards any request in flight. */
     void close() {
         SocketChannel socket = channel;
         channel = null;
@@ -97,7 +96,7 @@ final class Connection {
             try {
                 socket.close();
             } catch (IOException e) {
-                // The peer is gone or goes with it: nothing is lost by a close that fails.
+                // The connection is being discarded, so a failure to close it is harmless.
             }
         }
     }
@@ -140,7 +139,7 @@ final class Connection {
             return null;
         }
         if (request == null || codec == null) {
-            throw new MalformedResponse("bytes that no request asked for");
+            throw new MalformedResponse("received bytes with no request in flight");
         }
         ServerResponse response = codec.decode(input.flip());
         if (response == null) {

@@ -22,7 +22,7 @@ public record ConsistencySettings(Map<Setting, String> values, boolean isStrong)
         w("Coterie-W", false, true),
         /** Strict or sloppy. */
         quorum("Coterie-Quorum", true, true),
-        /** How long a node may take, in milliseconds. */
+        /** The node's timeout for a request, in milliseconds. */
         timeoutMs("Coterie-Timeout-Ms", true, true);
 
         private final String header;
@@ -40,10 +40,10 @@ public record ConsistencySettings(Map<Setting, String> values, boolean isStrong)
         }
     }
 
-    /** Whatever the bucket's defaults are. */
+    /** Uses the bucket's defaults for all settings. */
     public static final ConsistencySettings DEFAULTS = new ConsistencySettings(Map.of(), false);
 
-    /** These with one changed; a null leaves it as it is. */
+    /** Returns a copy with one setting changed, or this object if the value is null. */
     public ConsistencySettings with(Setting setting, @Nullable String value) {
         if (value == null) {
             return this;
@@ -53,7 +53,7 @@ public record ConsistencySettings(Map<Setting, String> values, boolean isStrong)
         return new ConsistencySettings(changed, isStrong);
     }
 
-    /** The same for strong keys, or for ordinary ones. */
+    /** Returns a copy for strong keys (true) or ordinary keys (false). */
     public ConsistencySettings withStrong(boolean strong) {
         return new ConsistencySettings(values, strong);
     }

@@ -5,9 +5,9 @@ import org.jspecify.annotations.Nullable;
 /** The causal contexts that a client sends with its writes. */
 interface ContextCache {
 
-    /** The one of the key of the given index; null if none is known. */
+    /** Returns the context of the key with this index, or null if none is known. */
     @Nullable String get(int key);
 
-    /** Takes the context of an answer about the key. */
+    /** Stores the context that a response returned for the key. */
     void put(int key, String context);
 }

@@ -10,21 +10,22 @@ import java.util.function.Supplier;
  * 10 ms.
  *
  * @param pids the process ids; empty if they are unknown or the processes are remote
- * @param excludedTime the CPU time so far that is to be excluded
+ * @param excluded supplies the cumulative CPU time to subtract
  */
 public record CpuTimeReader(List<Long> pids, Supplier<Duration> excludedTime) {
 
-    /** All of their time. */
+    /** Excludes no CPU time. */
     public CpuTimeReader(List<Long> pids) {
         this(pids, () -> Duration.ZERO);
     }
 
-    /** That of the program itself. */
     public static CpuTimeReader ofThisProcess() {
         return new CpuTimeReader(List.of(ProcessHandle.current().pid()));
     }
 
-    /** The sum over the processes; nothing where one of them cannot be read, or there is none. */
+    /**
+     * Returns the total CPU time so far, or empty if there are no processes or one cannot be read.
+     */
     public Optional<Duration> totalCpuTime() {
         Duration sum = Duration.ZERO;
         for (long pid : pids) {

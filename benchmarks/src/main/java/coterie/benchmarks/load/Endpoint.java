@@ -13,9 +13,9 @@ public record Endpoint(String host, int port) {
     private static final int DEFAULT_PORT = 80;
 
     /**
-     * Reads {@code http://HOST:PORT} or {@code HOST:PORT}.
+     * Parses {@code http://HOST:PORT} or {@code HOST:PORT}.
      *
-     * @throws IllegalArgumentException if it is neither
+     * @throws IllegalArgumentException if the text has neither form
      */
     public static Endpoint parse(String url) {
         try {
@@ -43,9 +43,9 @@ public record Endpoint(String host, int port) {
     }
 
     /**
-     * Whether it is an address of this machine.
+     * Whether this is an address of the local machine.
      *
-     * @throws SocketException if the machine does not tell its addresses
+     * @throws SocketException if the network interfaces cannot be read
      */
     boolean isLocal() throws SocketException {
         InetAddress resolved = address().getAddress();

@@ -27,7 +27,7 @@ final class HttpClientCodec implements WireProtocol.ClientCodec {
             throws MalformedResponse {
         int end = input.arrayOffset() + input.limit();
         if (parser.feed(input.array(), input.arrayOffset(), end) < end) {
-            throw new MalformedResponse("bytes that no request asked for");
+            throw new MalformedResponse("unexpected bytes after the response");
         }
         return parser.isComplete() ? parser.response() : null;
     }

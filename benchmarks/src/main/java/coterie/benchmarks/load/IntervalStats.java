@@ -27,26 +27,31 @@ final class IntervalStats {
         }
     }
 
-    /** One for the whole window. */
+    /** Returns statistics with one interval that spans the window. */
     static IntervalStats singleInterval(MeasurementWindow window, boolean absentIsFailure) {
         return new IntervalStats(window, window.endNanos() - window.startNanos(), absentIsFailure);
     }
 
-    /** Counts an operation that was meant to start then; null where that is not measured. */
+    /**
+     * Returns the statistics of the interval that contains this intended start time, or null if it
+     * is outside the window.
+     */
     @Nullable OperationStats at(long intendedNanos) {
         return window.contains(intendedNanos)
                 ? intervals.get((int) ((intendedNanos - window.startNanos()) / intervalNanos))
                 : null;
     }
 
-    /** Adds what another thread, which has ended, counted in the same intervals. */
+    /**
+     * Adds the statistics of another thread, which must have finished and used the same intervals.
+     */
     void add(IntervalStats other) {
         for (int i = 0; i < intervals.size(); i++) {
             intervals.get(i).add(other.intervals.get(i));
         }
     }
 
-    /** That of each interval. */
+    /** Returns the statistics of each interval, in chronological order. */
     List<OperationStats> intervals() {
         return List.copyOf(intervals);
     }

@@ -13,8 +13,9 @@ public final class JvmFlags {
     private JvmFlags() {}
 
     /**
-     * Those of the first of the processes that has any to show, or else this process's own. Agents
-     * and recordings are left out: two processes cannot share a port or a file.
+     * Returns the flags of the first process whose flags can be read, or else those of this
+     * process. Agents and flight recordings are omitted, because two processes cannot share their
+     * port or file.
      */
     public static List<String> ofFirstReadableProcess(List<Long> pids) {
         return pids.stream()
@@ -28,7 +29,7 @@ public final class JvmFlags {
 
     private static List<String> of(long pid) {
         try {
-            // ProcessHandle leaves the arguments out where a long class path is among them.
+            // ProcessHandle omits the arguments if they include a long class path.
             String line =
                     Files.readString(
                             Path.of("/proc", Long.toString(pid), "cmdline"),
@@ -39,7 +40,7 @@ public final class JvmFlags {
         }
     }
 
-    /** The flags among a command's words: those from the second to the class path. */
+    /** Extracts the flags between the program name and {@code -cp}. */
     static List<String> extractFlags(List<String> commandLine) {
         int end = commandLine.indexOf("-cp");
         return end < 1 ? List.of() : withoutAgentsOrRecordings(commandLine.subList(1, end));

@@ -6,16 +6,15 @@ import java.util.random.RandomGenerator;
 @FunctionalInterface
 public interface KeyDistribution {
 
-    /** The index of a key. */
     int next(RandomGenerator random);
 
     /** The distributions that the command line accepts. */
     enum Name {
-        /** A few keys are asked for very often. */
+        /** A few keys receive a large part of the requests. */
         zipfian,
-        /** All keys alike. */
+        /** All keys are equally likely. */
         uniform,
-        /** One key alone. */
+        /** All requests use the same key. */
         single;
 
         KeyDistribution create(int keys) {

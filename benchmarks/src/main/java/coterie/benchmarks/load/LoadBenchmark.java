@@ -24,10 +24,8 @@ public final class LoadBenchmark {
     private final ProgressPrinter progress;
 
     /**
-     * A bench.
-     *
-     * @param plan what all its runs have in common
-     * @param progress is told what runs
+     * @param plan the settings that all runs share
+     * @param progress receives a message for each run
      */
     public LoadBenchmark(LoadPlan plan, ProgressPrinter progress) {
         this(plan, new SplittableRandom(plan.seed()), progress);
@@ -39,22 +37,23 @@ public final class LoadBenchmark {
         this.progress = progress;
     }
 
-    /** The same with runs of another length. Each call draws a new sequence of keys. */
+    /** Returns a copy with other run durations. Each copy draws a new sequence of keys. */
     public LoadBenchmark withDurations(Duration warmup, Duration duration) {
         return new LoadBenchmark(plan.withDurations(warmup, duration), random.split(), progress);
     }
 
-    /** Gives every key a value; false if some could not be loaded. */
+    /** Ensures that every key has a value. Returns false if some keys could not be loaded. */
     public boolean preload(Trial trial) throws InterruptedException {
         return preload(
                 trial, trial.contexts().preloadWorkload(plan.valueBytes(), false, key -> key));
     }
 
     /**
-     * Gives every key a value, of which none has had one: half the requests of {@link #preload},
-     * and in the order in which nodes keep the keys. False if some could not be loaded.
+     * Writes a value to every key of an empty bucket, in storage order. It skips the reads, and so
+     * sends half as many requests as {@link #preload}. Returns false if some keys could not be
+     * loaded.
      *
-     * @param partitions of the cluster's ring
+     * @param partitions the number of partitions in the cluster's ring
      */
     public boolean preloadEmptyBucket(Trial trial, int partitions) throws InterruptedException {
         PreloadOrder order = new PreloadOrder(plan.bucket(), plan.keys(), partitions);
@@ -67,7 +66,7 @@ public final class LoadBenchmark {
         return workload.failedKeys() == 0;
     }
 
-    /** Measures; the results come in the order of the runs. */
+    /** Measures all runs of all trials, and returns the results in execution order. */
     public List<RunResult> measure(List<Trial> trials) throws InterruptedException {
         List<RunResult> results = new ArrayList<>();
         for (int run = 1; run <= plan.runs(); run++) {
@@ -85,9 +84,10 @@ public final class LoadBenchmark {
     }
 
     /**
-     * Puts a load on that follows a profile, instead of the variant's rate and the plan's times.
+     * Runs a load whose rates and durations come from the profile instead of the variant and the
+     * plan.
      *
-     * @return what was counted in each interval, the first first
+     * @return the statistics of each interval, in chronological order
      */
     public List<OperationStats> runProfile(Trial trial, RateProfile profile, Duration interval)
             throws InterruptedException {

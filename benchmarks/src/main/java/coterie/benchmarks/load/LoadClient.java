@@ -39,9 +39,9 @@ final class LoadClient {
     private long backoffEndNanos;
 
     /**
-     * @param preferredEndpoint which endpoint it begins with, where the routing leaves it the
-     *     choice
-     * @param valueBytes the longest value that it writes
+     * @param preferredEndpoint the endpoint that the client uses first, unless the routing chooses
+     *     by key
+     * @param valueBytes the length of the longest value that the client writes
      */
     LoadClient(
             Workload workload,
@@ -59,17 +59,21 @@ final class LoadClient {
                         connections.add(new Connection(endpoint, this, targets.codecFactory())));
     }
 
-    /** Decides on the next operation, unless there is none left; {@link #send} follows. */
+    /**
+     * Takes the next operation from the workload, for {@link #send}. Returns false if the workload
+     * is exhausted.
+     */
     boolean prepareNextOperation() {
         operation = workload.next();
         return operation != null;
     }
 
     /**
-     * Sends what was prepared.
+     * Sends the prepared operation.
      *
-     * @param intendedNanos when it was meant to start
-     * @throws IOException if that failed at once; {@link #onFailure} follows
+     * @param intendedNanos its scheduled start time
+     * @throws IOException if sending fails immediately; the caller must then call {@link
+     *     #onFailure}
      */
     void send(Selector selector, long intendedNanos, long now) throws IOException {
         this.intendedNanos = intendedNanos;
@@ -83,10 +87,11 @@ final class LoadClient {
     }
 
     /**
-     * Goes on with the request in flight, or notices that the server closed an idle connection.
+     * Continues the request in flight. An idle connection becomes ready only when the server closes
+     * it, and is then closed here too.
      *
-     * @return the answer, if it is complete
-     * @throws IOException if the request in flight failed; {@link #onFailure} follows
+     * @return the response, or null if it is not complete yet
+     * @throws IOException if the request failed; the caller must then call {@link #onFailure}
      */
     @Nullable ServerResponse onReady(Connection connection, ByteBuffer input) throws IOException {
         if (connection != activeConnection) {
@@ -96,13 +101,12 @@ final class LoadClient {
         return connection.onReady(input);
     }
 
-    /** Takes note of the answer to the request in flight. */
     void onResponse(ServerResponse response) {
         workload.onResponse(operation(), response);
         activeConnection = null;
     }
 
-    /** Gives up the request in flight, and turns to another endpoint after a rest. */
+    /** Abandons the request in flight. After the backoff, the client prefers the next endpoint. */
     void onFailure(long backoffEndNanos) {
         this.backoffEndNanos = backoffEndNanos;
         workload.onFailure(operation());
@@ -125,17 +129,16 @@ final class LoadClient {
         return operation;
     }
 
-    /** When the request in flight was meant to start. */
+    /** The scheduled start time of the request in flight. */
     long intendedNanos() {
         return intendedNanos;
     }
 
-    /** When it was sent. */
     long sentNanos() {
         return sentNanos;
     }
 
-    /** When it may send again, after a failure. */
+    /** When the client may send again after a failure. */
     long backoffEndNanos() {
         return backoffEndNanos;
     }

@@ -13,9 +13,7 @@ public final class LoadGenerator {
     private final SplittableRandom random;
 
     /**
-     * Of load on one subject.
-     *
-     * @param seed of all that is drawn
+     * @param seed the seed of all random choices
      */
     public LoadGenerator(SystemUnderTest servers, long seed) {
         this.servers = servers;
@@ -32,10 +30,11 @@ public final class LoadGenerator {
             String bucket, ConsistencySettings quorums, int valueBytes, int clients) {}
 
     /**
-     * A closed loop: warms up, measures, and waits for the last answers. A key without a value is a
-     * failure.
+     * Warms up, measures a closed loop, and waits for the last responses. A read of a missing key
+     * counts as a failure.
      *
-     * @param workloads what each client does, by its number from 0; used from one other thread
+     * @param workloads maps a client's index to its workload; all workloads run on one background
+     *     thread
      */
     public RunResult measure(
             RequestSettings settings,
@@ -47,10 +46,11 @@ public final class LoadGenerator {
     }
 
     /**
-     * Returns when no client has anything left to do.
+     * Runs until all workloads are exhausted.
      *
-     * @param workloads what each client does, by its number from 0; used from one other thread
-     * @param onPoll done meanwhile, ten times a second
+     * @param workloads maps a client's index to its workload; all workloads run on one background
+     *     thread
+     * @param onPoll called ten times per second while they run
      */
     public void runToCompletion(
             RequestSettings settings, IntFunction<Workload> workloads, Runnable onPoll)
@@ -58,7 +58,7 @@ public final class LoadGenerator {
         newRun(settings, Duration.ZERO, Duration.ofSeconds(1)).runToCompletion(workloads, onPoll);
     }
 
-    /** The key that an operation's index stands for. */
+    /** Returns the key with this index. */
     public static Key key(String bucket, int index) {
         return RequestEncoder.key(bucket, index);
     }

@@ -32,7 +32,7 @@ public record LoadPlan(
         long seed) {
 
     /**
-     * @throws IllegalArgumentException naming the setting that is out of range
+     * @throws IllegalArgumentException if a setting is out of range
      */
     public LoadPlan {
         requireAtLeast("keys", 1, keys);
@@ -40,7 +40,8 @@ public record LoadPlan(
         requireAtLeast("warmup", 0, warmup.toMillis());
         requireAtLeast("seconds", 1, duration.toMillis());
         requireAtLeast("runs", 1, runs);
-        requireAtLeast("patience-ms", 1, timeout.toMillis());
+        /* --patience-ms is the option for the client's timeout. */ requireAtLeast(
+                "patience-ms", 1, timeout.toMillis());
         requireAtLeast("threads", 1, threads);
         requireAtLeast("contexts", 1, contextsPerClient);
         if (!Key.isClientBucket(bucket)) {
@@ -53,7 +54,6 @@ public record LoadPlan(
         }
     }
 
-    /** The same, with runs of another length. */
     public LoadPlan withDurations(Duration newWarmup, Duration newDuration) {
         return new LoadPlan(
                 bucket,

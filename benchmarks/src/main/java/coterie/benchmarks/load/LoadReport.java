@@ -40,7 +40,7 @@ public final class LoadReport {
     private final List<VariantSummary> summaries;
 
     /**
-     * @param results at least one
+     * @param results must not be empty
      */
     public LoadReport(LoadPlan plan, List<RunResult> results) {
         this.plan = plan;
@@ -200,9 +200,8 @@ public final class LoadReport {
         BarSeries cost = bars("server µs", RunResult::serverMicros);
         Map<String, Chart> charts = new LinkedHashMap<>();
         charts.put(
-                "throughput",
-                chart("Throughput under load from outside", "operations a second", throughput));
-        charts.put("cost", chart("CPU time of all nodes", "µs for each operation", cost));
+                "throughput", chart("Throughput over HTTP", "operations per second", throughput));
+        charts.put("cost", chart("CPU time of all nodes", "µs per operation", cost));
         return charts;
     }
 

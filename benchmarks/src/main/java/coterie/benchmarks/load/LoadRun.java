@@ -22,7 +22,7 @@ final class LoadRun {
     private static final double NANOS_PER_SECOND = 1e9;
     private static final int POLLS_PER_SECOND = 10;
 
-    /** Thousands of clients are made before the first request is due. */
+    /** Leaves time to create thousands of clients before the first request is due. */
     private static final long START_DELAY_NANOS = 1_000_000_000;
 
     /** The CPU time that the servers and the generator used in the measurement window. */
@@ -51,18 +51,18 @@ final class LoadRun {
     }
 
     /**
-     * Warms up, measures, and waits for the last answers.
+     * Warms up, measures the variant's mix, and waits for the last responses.
      *
-     * @param run its number, for the result
+     * @param run the run's number, which labels the result
      */
     RunResult measure(int run) throws InterruptedException {
         return measure(run, mixedWorkloads());
     }
 
     /**
-     * The same with clients that do something else.
+     * Measures custom workloads instead of the variant's mix.
      *
-     * @param workloads what each does, by its number from 0
+     * @param workloads maps a client's index to its workload
      */
     RunResult measure(int run, IntFunction<Workload> workloads) throws InterruptedException {
         long start = System.nanoTime();
@@ -88,10 +88,10 @@ final class LoadRun {
     }
 
     /**
-     * Follows a profile from its beginning to its end, instead of the variant's rate and the plan's
-     * times, and waits for the last answers.
+     * Runs a load whose rates and durations come from the profile instead of the variant and the
+     * plan, and waits for the last responses.
      *
-     * @return what was counted in each interval
+     * @return the statistics of each interval
      */
     List<OperationStats> runProfile(RateProfile profile, Duration interval)
             throws InterruptedException {
@@ -113,7 +113,7 @@ final class LoadRun {
         return intervalStats.intervals();
     }
 
-    /** What each client does, by its number. */
+    /** Maps a client's index to a workload with the variant's mix. */
     private IntFunction<Workload> mixedWorkloads() {
         KeyDistribution keys = variant.distribution().create(plan.keys());
         return client ->
@@ -124,7 +124,7 @@ final class LoadRun {
                         random.split());
     }
 
-    /** Loads the keys; returns when all of them are loaded or given up. */
+    /** Returns when every key has been loaded or has failed too often. */
     void preload(PreloadWorkload workload, ProgressPrinter progress) throws InterruptedException {
         runToCompletion(
                 _ -> workload.forClient(),
@@ -133,9 +133,9 @@ final class LoadRun {
     }
 
     /**
-     * Returns when no client has anything left to do.
+     * Runs until all workloads are exhausted.
      *
-     * @param onPoll done meanwhile, {@link #POLLS_PER_SECOND} times a second
+     * @param onPoll called {@link #POLLS_PER_SECOND} times per second while they run
      */
     void runToCompletion(IntFunction<Workload> workloads, Runnable onPoll)
             throws InterruptedException {

@@ -15,8 +15,9 @@ final class LruContextCache implements ContextCache {
     private final LinkedHashMap<Integer, String> cache;
 
     /**
-     * @param capacity contexts held at most, at least 1
-     * @param preloaded contexts by key index, from loading the keys; shared, not copied
+     * @param capacity the maximum number of cached contexts, at least 1
+     * @param preloaded the contexts from the load phase, by key index; the array is shared, not
+     *     copied
      */
     LruContextCache(int capacity, @Nullable String[] preloaded) {
         this.preloaded = preloaded;

@@ -7,7 +7,7 @@ import java.util.random.RandomGenerator;
  * Serving Systems with YCSB", SoCC 2010) and two more.
  */
 public enum Mix {
-    /** Update heavy: half reads, half writes. */
+    /** Update heavy: 50% reads, 50% writes. */
     A(0.50),
     /** Read mostly: 95 % reads. */
     B(0.95),

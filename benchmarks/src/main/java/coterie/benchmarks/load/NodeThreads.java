@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 record NodeThreads(List<Path> tasks) {
     static final NodeThreads NONE = new NodeThreads(List.of());
 
-    /** Those that the process has now. */
+    /** Lists the current node threads of a process. */
     static NodeThreads of(long pid) {
         try (Stream<Path> entries = Files.list(Path.of("/proc", Long.toString(pid), "task"))) {
             return new NodeThreads(entries.filter(NodeThreads::isNodeThread).toList());
@@ -30,13 +30,13 @@ record NodeThreads(List<Path> tasks) {
         return name.startsWith("vert.x-") || name.startsWith("shard-");
     }
 
-    /** Those that have begun since the others were listed. */
+    /** Returns the threads that are not in the earlier listing. */
     NodeThreads startedSince(NodeThreads earlier) {
         return new NodeThreads(
                 tasks.stream().filter(task -> !earlier.tasks.contains(task)).toList());
     }
 
-    /** The CPU time of those that have not ended. */
+    /** Returns the total CPU time of the threads that are still alive. */
     Duration cpuTime() {
         return Duration.ofNanos(
                 tasks.stream()

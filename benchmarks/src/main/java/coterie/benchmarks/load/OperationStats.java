@@ -24,8 +24,8 @@ public final class OperationStats {
     private long bytesRead;
 
     /**
-     * @param absentIsFailure whether every key was loaded, so that one without a value has been
-     *     lost
+     * @param absentIsFailure true if every key was preloaded, so that a missing value means data
+     *     loss
      */
     public OperationStats(boolean absentIsFailure) {
         this.absentIsFailure = absentIsFailure;
@@ -53,10 +53,10 @@ public final class OperationStats {
     }
 
     /**
-     * The same, but that what took longer has failed. How many reads found siblings, and what they
-     * were, is kept of all.
+     * Returns a copy in which operations that exceeded the timeout count as failures. The counts of
+     * siblings, missing keys and bytes read still include them.
      *
-     * @param kind of those failures
+     * @param kind the label of those failures
      */
     public OperationStats withTimeout(Duration timeout, String kind) {
         OperationStats copy = new OperationStats(absentIsFailure);
@@ -71,7 +71,7 @@ public final class OperationStats {
         return copy;
     }
 
-    /** Takes out what took longer, and says how many those were. */
+    /** Removes the latencies above the maximum, and returns their number. */
     private static long removeAbove(Histogram latencies, long maxNanos) {
         Histogram removed = latencies.copy();
         removed.reset();
@@ -85,7 +85,7 @@ public final class OperationStats {
         return removed.getTotalCount();
     }
 
-    /** Adds what another thread, which has ended, counted. */
+    /** Adds the statistics of another thread, which must have finished. */
     void add(OperationStats other) {
         reads.add(other.reads);
         writes.add(other.writes);
@@ -103,7 +103,7 @@ public final class OperationStats {
         };
     }
 
-    /** Those of reads and writes together. */
+    /** The latencies of reads and writes combined. */
     public Histogram latencies() {
         Histogram combined = reads.copy();
         combined.add(writes);
@@ -125,12 +125,11 @@ public final class OperationStats {
         return failures.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /** Reads that were answered with siblings. */
     public long readsWithSiblings() {
         return readsWithSiblings;
     }
 
-    /** Reads of keys that need not have had a value. */
+    /** The reads that found no value, unless they counted as failures. */
     long readsNotFound() {
         return readsNotFound;
     }

@@ -13,8 +13,8 @@ public final class PayloadGenerator {
     private static final byte[] KEY_PREFIX = "key".getBytes(US_ASCII);
 
     /**
-     * Values are windows of a random block, which is too long for a store's compression to find
-     * repeats in it.
+     * Values are slices of a random block, which is so long that a store's compression finds no
+     * repetitions.
      */
     private static final int OFFSET_RANGE = 1 << 20;
 
@@ -28,12 +28,12 @@ public final class PayloadGenerator {
         random.nextBytes(block);
     }
 
-    /** Of each value, in bytes. */
+    /** The length of each value, in bytes. */
     public int length() {
         return length;
     }
 
-    /** Writes another value each time. */
+    /** Appends a value, which differs from call to call. */
     public void putNext(ByteBuffer request) {
         offset = (offset + (length | 1)) % OFFSET_RANGE;
         request.put(block, offset, length);

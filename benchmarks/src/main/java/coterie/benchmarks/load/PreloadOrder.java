@@ -10,12 +10,12 @@ import java.util.stream.IntStream;
  * reduces disk I/O for millions of keys. It uses only the published hash function.
  */
 public final class PreloadOrder {
-    /** So many partitions are loaded at the same time, that every shard has work. */
+    /** A group's partitions are loaded concurrently, so that every shard has work. */
     private static final int PARTITIONS_PER_GROUP = 4;
 
     private static final int INDEX_BITS = 24;
 
-    /** The most keys that can be put in order. */
+    /** The maximum number of keys. */
     public static final int MAX_KEYS = 1 << INDEX_BITS;
 
     private static final int GROUP_BITS = 12;
@@ -23,15 +23,13 @@ public final class PreloadOrder {
     private final long[] sorted;
 
     /**
-     * That of a bucket.
-     *
-     * @param partitions into which the ring is cut
-     * @param keys how many, at most {@link #MAX_KEYS}
+     * @param keys the number of keys, at most {@link #MAX_KEYS}
+     * @param partitions the number of partitions in the ring
      */
     public PreloadOrder(String bucket, int keys, int partitions) {
         Partitioner partitioner = new Partitioner(partitions);
         int partitionBits = Integer.numberOfTrailingZeros(partitions);
-        // A number for each key that sorts as it is to be loaded, with its index in the last bits.
+        // Each key's sort value packs its group, its hash within the partition, and its index.
         sorted =
                 IntStream.range(0, keys)
                         .parallel()
@@ -45,16 +43,16 @@ public final class PreloadOrder {
                                     | index;
                         })
                         .toArray();
-        // Groups are fewer than half of what their bits could say, so no number is negative.
+        // Group numbers never use their highest bit, so no value is negative and a signed sort
+        // works.
         Arrays.parallelSort(sorted);
     }
 
-    /** How many there are. */
     public int keys() {
         return sorted.length;
     }
 
-    /** The index of the key that is loaded at a place, from 0. */
+    /** Returns the index of the key at this position of the order, counting from 0. */
     public int keyAt(int position) {
         return (int) (sorted[position] & (MAX_KEYS - 1));
     }

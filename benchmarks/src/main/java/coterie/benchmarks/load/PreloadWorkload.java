@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #ofSiblings} instead writes every key blindly, once for each sibling.
  */
 public final class PreloadWorkload {
-    /** How often a key is tried before it is given up. */
+    /** The number of failed attempts after which a key is counted as failed and skipped. */
     public static final int MAX_ATTEMPTS = 50;
 
     private final int keys;
@@ -66,7 +66,10 @@ public final class PreloadWorkload {
                 contexts.length, order, isBucketEmpty, 1, isAlreadyLoaded, storeContext);
     }
 
-    /** Loads siblings into an empty bucket. Whatever a failed write left is replaced. */
+    /**
+     * Loads siblings into an empty bucket. After a failed write, the key is read and all its
+     * siblings are written again.
+     */
     public static PreloadWorkload ofSiblings(
             PreloadOrder order, int siblings, ObjIntConsumer<ServerResponse> onLoaded) {
         return new PreloadWorkload(
@@ -75,11 +78,10 @@ public final class PreloadWorkload {
 
     /** A progress message. */
     String status() {
-        String failed = failedKeys() > 0 ? ", gave up " + failedKeys() : "";
+        String failed = failedKeys() > 0 ? ", " + failedKeys() + " failed" : "";
         return format("loaded %,d of %,d keys%s", loadedKeys(), keys, failed);
     }
 
-    /** Keys that hold a value by now. */
     public int loadedKeys() {
         return loadedKeys.get();
     }
@@ -88,7 +90,7 @@ public final class PreloadWorkload {
         return failedKeys.get();
     }
 
-    /** What one client does. */
+    /** Returns the workload of one client. */
     public Workload forClient() {
         return new ClientWorkload();
     }
@@ -145,7 +147,7 @@ public final class PreloadWorkload {
             pending = null;
         }
 
-        /** Reads again, since a write whose outcome is unknown may have become a value. */
+        /** Retries with a read, because a write with an unknown outcome may have been stored. */
         @Override
         public void onFailure(ClientOperation operation) {
             attempts++;

@@ -33,7 +33,7 @@ public final class ProcessCluster implements AutoCloseable {
     private final List<String> launcher;
     private final TempDirectory directory;
 
-    /** The shutdown hook reads it too. */
+    /** Thread-safe, because the shutdown hook also reads it. */
     private final List<Process> processes = new CopyOnWriteArrayList<>();
 
     private final List<ProcessBuilder> commands = new ArrayList<>();
@@ -89,7 +89,7 @@ public final class ProcessCluster implements AutoCloseable {
         if (awaitLine(process, "ready ") == null) {
             String status = "with status " + process.onExit().join().exitValue();
             String log = Files.readString(logFile(node)).strip();
-            throw new IOException("node " + nodeId(node) + " has ended " + status + ": " + log);
+            throw new IOException("node " + nodeId(node) + " exited " + status + ": " + log);
         }
     }
 
@@ -135,7 +135,7 @@ public final class ProcessCluster implements AutoCloseable {
 
     private void awaitDevOutput(String prefix) throws IOException {
         if (awaitLine(processes.getFirst(), prefix) == null) {
-            throw new IOException("the cluster has ended");
+            throw new IOException("the cluster process exited");
         }
     }
 

@@ -38,18 +38,17 @@ public record RateProfile(List<Step> steps, Duration maxDelay) {
         }
     }
 
-    /** One rate for ever, and timeout without end. */
+    /** Returns an endless profile with one rate, in which requests may wait indefinitely. */
     static RateProfile constant(double perSecond) {
         Duration forever = Duration.ofNanos(Long.MAX_VALUE / 2);
         return new RateProfile(List.of(new Step(forever, perSecond)), forever);
     }
 
-    /** How long all steps last. */
     public Duration totalDuration() {
         return steps.stream().map(Step::duration).reduce(Duration.ZERO, Duration::plus);
     }
 
-    /** The same for one of several loops that share the load. */
+    /** Returns the profile of one of several loops that share the load equally. */
     RateProfile dividedBy(int loops) {
         return new RateProfile(
                 steps.stream()

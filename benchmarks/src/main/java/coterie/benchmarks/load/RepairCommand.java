@@ -16,7 +16,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The {@code ./coterie bench repair} command, which measures how repair affects clients. */
+/**
+ * The {@code ./coterie bench repair} command, which measures how repair affects clients. A "quiet"
+ * run is a baseline run without repair.
+ */
 @Command(
         name = "repair",
         mixinStandardHelpOptions = true,
@@ -77,7 +80,7 @@ public final class RepairCommand extends BenchmarkCommand {
 
     @Mixin private final LauncherOption launcher = new LauncherOption();
 
-    /** Made by the command line. */
+    /** Called by picocli. */
     public RepairCommand() {}
 
     @Override
@@ -85,8 +88,8 @@ public final class RepairCommand extends BenchmarkCommand {
         List<Variant> variants = variantOptions.variants();
         if (variants.size() > 1 || repairKinds.contains(RepairWork.QUIET)) {
             throw new IllegalArgumentException(
-                    "the quiet run is what all are compared with, and there is nothing else to"
-                            + " compare");
+                    "--work=QUIET and multiple --compare variants are not supported:"
+                            + " each run is compared with a baseline without repair");
         }
         if (jitWarmupSeconds < 0) {
             throw new IllegalArgumentException(
@@ -187,7 +190,7 @@ public final class RepairCommand extends BenchmarkCommand {
             Duration downtime = duration(downtimeSeconds);
             Variant writes =
                     new Variant(
-                            "away",
+                            "writes during downtime",
                             Mix.W,
                             KeyDistribution.Name.uniform,
                             variant.clients(),

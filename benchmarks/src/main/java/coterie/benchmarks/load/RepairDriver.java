@@ -36,8 +36,8 @@ final class RepairDriver {
     }
 
     /**
-     * The same nodes, without the CPU time of the last node's threads. These are identified as the
-     * threads that start with the node, so it is restarted.
+     * The nodes that are never killed, excluding the CPU time of the last node's threads. To
+     * identify those threads, it restarts the last node and notes which threads appear.
      *
      * @throws IOException if the system does not report the CPU time of threads
      */
@@ -73,7 +73,9 @@ final class RepairDriver {
      */
     record RepairActivity(double activeFraction, long hints, int rounds) {}
 
-    /** Takes a node away, if the work begins with its return. */
+    /**
+     * Kills the last node if its restart triggers the repair, and deletes its data for a refill.
+     */
     void prepare(RepairWork work) throws IOException {
         if (work.needsRestart()) {
             killLastNode();
@@ -84,9 +86,9 @@ final class RepairDriver {
     }
 
     /**
-     * Begins the work and watches it until the window is over.
+     * Triggers the repair and polls it until the window ends.
      *
-     * @param beginNanos when to begin, before the window
+     * @param beginNanos when to trigger it, before the window starts
      */
     RepairActivity triggerAndObserve(RepairWork work, long beginNanos, MeasurementWindow window)
             throws IOException, InterruptedException {
@@ -135,7 +137,7 @@ final class RepairDriver {
         TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
     }
 
-    /** Waits until nothing is left to mend. */
+    /** Waits until no repair of any kind is pending or in progress. */
     void awaitIdle() throws IOException, InterruptedException {
         long deadline = System.nanoTime() + TIMEOUT_NANOS;
         while (probe.pendingHintCount() > 0
@@ -143,7 +145,7 @@ final class RepairDriver {
                 || probe.isRefilling(lastNode)
                 || isAntiEntropyRunning()) {
             if (System.nanoTime() > deadline) {
-                throw new IOException("the cluster does not come to rest");
+                throw new IOException("timed out waiting for repair to finish");
             }
             TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
         }

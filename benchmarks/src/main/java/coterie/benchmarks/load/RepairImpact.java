@@ -25,9 +25,9 @@ record RepairImpact(List<Run> runs) {
     }
 
     /**
-     * A figure of each run with this work over the mean of the quiet runs before and after it. For
-     * quiet runs, each over the quiet one before it: what the machine's own unrest makes of two
-     * equal runs.
+     * Divides a metric of each repair run by the mean of the baseline runs before and after it. A
+     * baseline run ({@code QUIET}) is divided by the previous baseline run instead, which shows the
+     * measurement noise.
      */
     MeasuredValue ratioToBaseline(RepairWork work, ToDoubleFunction<RunResult> metric) {
         Runs<Double> ratios = new Runs<>();
@@ -53,7 +53,10 @@ record RepairImpact(List<Run> runs) {
         return metric.applyAsDouble(run.result());
     }
 
-    /** Prints the medians and ratios of each kind of work, and its failures to {@code err}. */
+    /**
+     * Prints the medians and ratios of each kind of repair to {@code out}, and failed requests to
+     * {@code err}.
+     */
     void print(PrintWriter out, PrintWriter err) {
         List<RepairWork> repairKinds = runs.stream().map(Run::work).distinct().sorted().toList();
         ResultTable<RepairWork> table =
@@ -100,7 +103,7 @@ record RepairImpact(List<Run> runs) {
         }
     }
 
-    /** Adds two columns: the median of a figure, and its ratio to the quiet runs. */
+    /** Adds two columns: the median of a metric, and its ratio to the baseline runs. */
     private void addComparisonColumns(
             ResultTable<RepairWork> table,
             String heading,

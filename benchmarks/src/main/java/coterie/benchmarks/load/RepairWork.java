@@ -2,15 +2,15 @@ package coterie.benchmarks.load;
 
 /** The kinds of repair that a cluster may run while it serves clients. */
 enum RepairWork {
-    /** Nothing. */
+    /** No repair runs. This is the baseline, which reports call "quiet". */
     QUIET("quiet"),
     /** All nodes begin a round of anti-entropy as soon as their last one is over. */
     ANTI_ENTROPY("anti-entropy"),
-    /** A node is back after many writes that it missed, and gets its hints. */
+    /** A node restarts after missing many writes, and receives its hints. */
     HANDOFF("handoff"),
-    /** A node is back after a crash, and rebuilds any Merkle trees that it could not restore. */
+    /** A node restarts after a crash, and rebuilds any Merkle trees that it could not restore. */
     REBUILD("rebuild"),
-    /** A node is back with an empty directory, and gets all that it held. */
+    /** A node restarts with an empty directory, and receives all its data from other replicas. */
     REFILL("refill");
 
     private final String label;
@@ -19,7 +19,7 @@ enum RepairWork {
         this.label = label;
     }
 
-    /** Whether a node is away before. */
+    /** Whether this repair is triggered by killing and restarting a node. */
     boolean needsRestart() {
         return this == HANDOFF || this == REBUILD || this == REFILL;
     }

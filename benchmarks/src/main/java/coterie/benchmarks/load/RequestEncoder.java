@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class RequestEncoder {
     /**
-     * Room for all of a request but its value, in bytes: a context of a line's greatest length, and
-     * the rest.
+     * The maximum size of a request without its value: the longest possible context, plus the other
+     * headers.
      */
     static final int MAX_HEADER_BYTES = ResponseParser.MAX_LINE_BYTES + 1024;
 
@@ -62,7 +62,9 @@ final class RequestEncoder {
         this.values = values;
     }
 
-    /** Fills the buffer, of {@link #MAX_HEADER_BYTES} and the value's length. */
+    /**
+     * @param request a buffer with capacity for {@link #MAX_HEADER_BYTES} plus the value
+     */
     void encode(ClientOperation operation, ByteBuffer request) {
 
         switch (operation.kind()) {

@@ -16,7 +16,9 @@ final class ResponseParser {
     /** The longest status line, header or chunk size that is read, in bytes. */
     static final int MAX_LINE_BYTES = 16 * 1024;
 
-    /** How much of an error's body is kept, in bytes; the problem's type stands at its start. */
+    /**
+     * How many bytes of an error's body are kept. The problem type is near the start of the body.
+     */
     static final int PROBLEM_BYTES = 512;
 
     private static final byte[] CONTENT_LENGTH = ascii("content-length");
@@ -64,7 +66,7 @@ final class ResponseParser {
         this.bodyListener = bodyListener;
     }
 
-    /** Makes ready for the next response. */
+    /** Prepares for the next response. */
     void reset() {
         state = State.STATUS_LINE;
         partialLength = 0;
@@ -75,11 +77,11 @@ final class ResponseParser {
     }
 
     /**
-     * Takes bytes of the response.
+     * Consumes bytes of the response.
      *
-     * @return the index after the last byte taken; below {@code to} only when the response is
+     * @return the index after the last consumed byte; below {@code to} only if the response is
      *     complete
-     * @throws MalformedResponse if they are not HTTP/1.1 as this parser knows it
+     * @throws MalformedResponse if the bytes are not in the supported subset of HTTP/1.1
      */
     int feed(byte[] bytes, int from, int to) throws MalformedResponse {
         int position = from;
@@ -96,7 +98,7 @@ final class ResponseParser {
         return state == State.COMPLETE;
     }
 
-    /** What the complete response said. */
+    /** Returns the parsed response, which must be complete. */
     ServerResponse response() {
         return new ServerResponse(
                 status, bodyBytes, context, status < MIN_ERROR_STATUS ? null : problemCode());
@@ -129,7 +131,7 @@ final class ResponseParser {
             end++;
         }
         if (partialLength + end - from > MAX_LINE_BYTES) {
-            throw new MalformedResponse("a line of more than " + MAX_LINE_BYTES + " bytes");
+            throw new MalformedResponse("a line is longer than " + MAX_LINE_BYTES + " bytes");
         }
         if (end == to) {
             keepPartialLine(bytes, from, end);
@@ -176,14 +178,14 @@ final class ResponseParser {
             case CHUNK_END -> state = State.CHUNK_SIZE;
             case TRAILERS -> state = from == to ? State.COMPLETE : State.TRAILERS;
             case BODY, CHUNK, COMPLETE ->
-                    throw new IllegalStateException("no line is read in " + state);
+                    throw new IllegalStateException("unexpected line in state " + state);
         }
     }
 
     private void parseStatusLine(byte[] bytes, int from, int to) throws MalformedResponse {
         int statusStart = from + HTTP_1_1.length + 1;
         if (to < statusStart + 3 || !startsWith(bytes, from, to, HTTP_1_1)) {
-            throw new MalformedResponse("a status line that is not one: " + text(bytes, from, to));
+            throw new MalformedResponse("invalid status line: " + text(bytes, from, to));
         }
         status = (int) parseNumber(bytes, statusStart, statusStart + 3, 10);
         state = State.HEADERS;
@@ -237,8 +239,8 @@ final class ResponseParser {
     }
 
     /**
-     * Ignores the case of letters; {@code lowerCase} holds lower-case letters, digits, and
-     * punctuation of the same kind.
+     * Compares case-insensitively by setting bit 0x20. Every byte of {@code lowerCase} must have
+     * that bit set, as lower-case letters, digits, '-', '.' and '/' do.
      */
     private static boolean startsWith(byte[] bytes, int from, int to, byte[] lowerCase) {
         if (to - from < lowerCase.length) {
@@ -267,7 +269,8 @@ final class ResponseParser {
         while (position < to && bytes[position] != ';' && bytes[position] != ' ') {
             int digit = Character.digit(bytes[position], radix);
             if (digit < 0 || number > Integer.MAX_VALUE) {
-                throw new MalformedResponse("not a number in range: " + text(bytes, from, to));
+                throw new MalformedResponse(
+                        "invalid or too large number: " + text(bytes, from, to));
             }
             number = number * radix + digit;
             position++;

@@ -6,17 +6,18 @@ import java.util.random.RandomGenerator;
 public sealed interface Routing {
 
     /**
-     * The index of the endpoint.
+     * Returns the index of the endpoint.
      *
-     * @param key index of the key
-     * @param preferredEndpoint a number that stays with the client until a connection of it fails
+     * @param key the index of the key
+     * @param preferredEndpoint the client's preference, modulo the number of endpoints; it changes
+     *     when a connection fails
      */
     int endpointFor(int key, int preferredEndpoint, RandomGenerator random);
 
     /**
-     * Each client talks to one endpoint, and the clients are spread evenly over them.
+     * Each client uses one endpoint, and the clients are spread evenly over the endpoints.
      *
-     * @param endpoints how many there are
+     * @param endpoints the number of endpoints
      */
     record PerClient(int endpoints) implements Routing {
         @Override
@@ -32,8 +33,8 @@ public sealed interface Routing {
      *     arrays are shared
      */
     @SuppressWarnings(
-            "ArrayRecordComponent") // never compared; one array, since it is as long as there are
-    // keys
+            "ArrayRecordComponent") // never compared; an array is compact enough for one entry per
+                                    // key
     record ToReplicas(int[][] replicasByKey) implements Routing {
         @Override
         public int endpointFor(int key, int preferredEndpoint, RandomGenerator random) {

@@ -15,7 +15,7 @@ final class ScrambledZipfian implements KeyDistribution {
     static final double THETA = 0.99;
     private static final long ITEMS = 10_000_000_000L;
 
-    /** The sum of 1 / i^THETA for i from 1 to ITEMS, as YCSB has it. */
+    /** The sum of 1 / i^THETA for i from 1 to ITEMS, as precomputed in YCSB. */
     private static final double ZETA = 26.46902820178302;
 
     private static final double SECOND_RANK_THRESHOLD = 1 + Math.pow(0.5, THETA);
@@ -37,7 +37,7 @@ final class ScrambledZipfian implements KeyDistribution {
         return keyOfRank(rank(random.nextDouble()));
     }
 
-    /** The key on which a rank falls; rank 0 is the most popular. */
+    /** Maps a popularity rank to a key index. Rank 0 is the most popular. */
     int keyOfRank(long rank) {
         return (int) Long.remainderUnsigned(fnv(rank), keys);
     }

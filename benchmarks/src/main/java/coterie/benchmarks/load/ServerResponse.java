@@ -14,17 +14,15 @@ import org.jspecify.annotations.Nullable;
 public record ServerResponse(
         int status, long bodyBytes, @Nullable String context, @Nullable String problemCode) {
 
-    /** The value was read or written, or siblings of it were read. */
+    /** Whether the read or write succeeded. A read that returns siblings is a success. */
     public boolean isSuccess() {
         return status / 100 == 2 || hasSiblings();
     }
 
-    /** Several values were read. */
     public boolean hasSiblings() {
         return status == 300;
     }
 
-    /** There is no value. */
     public boolean isNotFound() {
         return status == 404;
     }

@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * The servers under test.
  *
- * @param endpoints at least one
+ * @param endpoints their addresses; at least one
  * @param routing how requests are spread over them
  * @param cpuTime reads their CPU time
  */

@@ -30,8 +30,8 @@ public record Variant(
     }
 
     /**
-     * One variant for each text, such as {@code r=1,w=3}: this one with the settings that the text
-     * names.
+     * Returns a copy of this variant for each override, such as {@code r=1,w=3}, or just this
+     * variant if there are none.
      */
     List<Variant> variantsFor(List<String> overrides) {
         return overrides.isEmpty() ? List.of(this) : overrides.stream().map(this::with).toList();

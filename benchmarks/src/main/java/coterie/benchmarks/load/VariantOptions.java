@@ -97,7 +97,10 @@ public final class VariantOptions {
                 .variantsFor(compare);
     }
 
-    /** The variants' load on a bare server. */
+    /**
+     * Returns a read-only variant for the {@link BareServer}, with the first variant's clients and
+     * rate.
+     */
     public Variant bareServerVariant() {
         Variant first = variants().getFirst();
         return new Variant(

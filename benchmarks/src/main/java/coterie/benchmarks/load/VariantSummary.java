@@ -63,7 +63,9 @@ public final class VariantSummary extends Runs<RunResult> {
         return medianIfAllMeasured(RunResult::serverMicros);
     }
 
-    /** The same for the load generator. */
+    /**
+     * The median CPU time of the load generator per operation; NaN unless every run measured it.
+     */
     public double generatorMicros() {
         return medianIfAllMeasured(RunResult::generatorMicros);
     }
@@ -113,8 +115,8 @@ public final class VariantSummary extends Runs<RunResult> {
     }
 
     /**
-     * A latency percentile over the runs, in milliseconds. A run lacks it if it has too few samples
-     * for one to lie beyond the percentile.
+     * A latency percentile over the runs, in milliseconds. A run contributes NaN if it has too few
+     * samples for that percentile.
      */
     public MeasuredValue percentileMillis(
             Function<OperationStats, Histogram> histogramOf, double percent) {

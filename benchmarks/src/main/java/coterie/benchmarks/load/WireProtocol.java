@@ -11,18 +11,21 @@ import org.jspecify.annotations.Nullable;
  * comparison does not measure their client libraries.
  */
 public interface WireProtocol {
-    /** Coterie's. */
+    /** Coterie's HTTP API. */
     WireProtocol HTTP =
             (endpoint, bucket, quorums, values) ->
                     new HttpClientCodec(new RequestEncoder(endpoint, bucket, quorums, values));
 
-    /** Coterie's, where each write is this update of a map. It must not be longer than a value. */
+    /**
+     * Coterie's HTTP API, with every write sending this map update. The update must not be longer
+     * than the load's value size.
+     */
     static WireProtocol mapUpdates(String json) {
         return (endpoint, bucket, quorums, values) ->
                 new HttpClientCodec(new RequestEncoder(endpoint, bucket, quorums, values, json));
     }
 
-    /** What is said on a new connection. */
+    /** Creates the codec for a new connection. */
     ClientCodec newCodec(
             Endpoint endpoint, String bucket, ConsistencySettings quorums, PayloadGenerator values);
 
@@ -41,10 +44,10 @@ public interface WireProtocol {
         /** Puts a request into the empty buffer. */
         void encode(ClientOperation operation, ByteBuffer request);
 
-        /** Takes all that has come, and returns the answer once it is whole. */
+        /** Consumes all the input. Returns the response, or null if it is not complete yet. */
         @Nullable ServerResponse decode(ByteBuffer input) throws IOException;
 
-        /** Whether the server closes the connection after its last answer. */
+        /** Whether the server closes the connection after the latest response. */
         default boolean closesConnection() {
             return false;
         }

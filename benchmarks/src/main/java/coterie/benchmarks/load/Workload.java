@@ -5,12 +5,12 @@ import org.jspecify.annotations.Nullable;
 /** The source of one client's operations. Called only from the thread of the client's loop. */
 public interface Workload {
 
-    /** The next operation; null once there is nothing left to do. */
+    /** Returns the next operation, or null if the workload is exhausted. */
     @Nullable ClientOperation next();
 
-    /** The answer came, whatever it says. */
+    /** Called for every response, including errors. */
     void onResponse(ClientOperation operation, ServerResponse response);
 
-    /** The connection failed, or no answer came. */
+    /** Called if the connection failed or the request timed out. */
     void onFailure(ClientOperation operation);
 }

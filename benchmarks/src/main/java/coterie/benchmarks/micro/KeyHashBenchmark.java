@@ -31,17 +31,15 @@ public class KeyHashBenchmark {
     private final byte[] bucket = "carts".getBytes(StandardCharsets.US_ASCII);
     private byte[] key = {};
 
-    /** Made by JMH. */
+    /** Called by JMH. */
     public KeyHashBenchmark() {}
 
-    /** Draws a key. */
     @Setup
     public void generateKey() {
         key = new byte[keyBytes];
         new SplittableRandom(1).nextBytes(key);
     }
 
-    /** Hashes it. */
     @Benchmark
     public long hash() {
         return KeyHash.of(bucket, key);

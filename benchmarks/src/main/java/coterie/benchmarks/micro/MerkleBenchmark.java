@@ -42,10 +42,10 @@ public class MerkleBenchmark {
     private static final int REPLICA_COUNT = 3;
     private static final int TREE_DEPTH = new TreeShape(PARTITIONER).depth();
 
-    /** So many that their leaves do not all fit in the processor's nearest cache. */
+    /** Enough keys that their leaves do not fit in the L1 cache. */
     private static final int KEYS = 1 << 16;
 
-    /** How many values a record holds before and after the write. */
+    /** The number of siblings in a record. Updates alternate between this number and one more. */
     @Param({"1", "3"})
     public int siblings;
 
@@ -82,13 +82,16 @@ public class MerkleBenchmark {
                 new RecordChange(PARTITIONER.of(keys[0]), keys[0], oldVersion, newVersion, false));
     }
 
-    /** The digest of one version. */
+    /** Computes the digest of one record version. */
     @Benchmark
     public VersionDigest digest() {
         return VersionDigest.of(keys[next++ & (KEYS - 1)], versions[0], REPLICA_COUNT);
     }
 
-    /** What a write adds to its commit: both digests, and the way from a leaf to the root. */
+    /**
+     * The tree maintenance for one write: computing the old and new digests, and updating the path
+     * from the leaf to the root.
+     */
     @Benchmark
     public void update() {
         int iteration = next++;
@@ -103,7 +106,7 @@ public class MerkleBenchmark {
                         false));
     }
 
-    /** A node with its children. */
+    /** Reads a tree node and the digests of its children. */
     @Benchmark
     public TreeView view() {
         int iteration = next++;
@@ -112,8 +115,8 @@ public class MerkleBenchmark {
     }
 
     /**
-     * The way down two trees that differ in one record, to the leaf that holds it; without the
-     * messages that bring a peer's part.
+     * Descends two trees that differ in one record, down to that record's leaf. Messaging is not
+     * included.
      */
     @Benchmark
     public int compare() {

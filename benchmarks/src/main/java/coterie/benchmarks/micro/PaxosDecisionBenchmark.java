@@ -50,7 +50,7 @@ public class PaxosDecisionBenchmark {
     private static final int COMMAND_BYTES = 256;
     private static final long TICK_NANOS = 50_000_000;
 
-    /** How many vote. */
+    /** The number of voters. */
     @Param({"3", "5"})
     public int voters;
 
@@ -63,10 +63,10 @@ public class PaxosDecisionBenchmark {
 
     private record Delivery(NodeId from, NodeId to, LogMessage message) {}
 
-    /** Made by JMH. */
+    /** Called by JMH. */
     public PaxosDecisionBenchmark() {}
 
-    /** Founds the log and lets one of them lead. */
+    /** Bootstraps the log and runs until a leader is elected. */
     @Setup
     public void elect() {
         List<NodeId> initialMembers =
@@ -90,19 +90,22 @@ public class PaxosDecisionBenchmark {
         leader = elected;
     }
 
-    /** From the proposal until every voter knows that it was chosen; returns how many have been. */
+    /**
+     * Proposes an entry and delivers all resulting messages. Returns the number of decisions so
+     * far.
+     */
     @Benchmark
     public int decide() {
         ReplicatedLog node = nodes.get(leader);
         if (node == null) {
-            throw new IllegalStateException("nobody leads");
+            throw new IllegalStateException("no leader has been elected");
         }
         int before = decisions;
         Entry entry = new Entry.Command(node.newProposalId(), command);
         applyEffects(leader, node.propose(entry, Long.MAX_VALUE / 2, nowNanos));
         deliverAll();
         if (decisions == before) {
-            throw new IllegalStateException("nothing was chosen");
+            throw new IllegalStateException("the proposed entry was not chosen");
         }
         return decisions;
     }

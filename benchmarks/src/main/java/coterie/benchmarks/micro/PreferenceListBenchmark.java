@@ -44,10 +44,9 @@ public class PreferenceListBenchmark {
     private Ring ring = Ring.initial(List.of(Member.of(new NodeId("n1"))), 64);
     private int next;
 
-    /** Made by JMH. */
+    /** Called by JMH. */
     public PreferenceListBenchmark() {}
 
-    /** Founds the ring. */
     @Setup
     public void createRingAndKeys() {
         List<Member> initialMembers = new ArrayList<>();
@@ -64,13 +63,13 @@ public class PreferenceListBenchmark {
         }
     }
 
-    /** From a key whose hash is known to its list. */
+    /** Looks up the preference list of a key whose hash is already computed. */
     @Benchmark
     public PreferenceList list() {
         return ring.preferenceList(PARTITIONER.of(keys[next++ & (KEYS - 1)]), REPLICA_COUNT);
     }
 
-    /** From there to the targets of a request while all members can be reached. */
+    /** Looks up the preference list and selects a request's targets, with all members reachable. */
     @Benchmark
     public List<Target> targets() {
         return list().targets(_ -> true);

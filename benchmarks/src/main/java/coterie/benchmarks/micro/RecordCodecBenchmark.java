@@ -37,7 +37,7 @@ public class RecordCodecBenchmark {
             new StoredRecord(SiblingFixtures.siblings(1), REPLICA_COUNT, null, true);
     private ByteBuffer bytes = ByteBuffer.allocateDirect(0);
 
-    /** Makes the record and its bytes, which lie off the heap as they do in LMDB's map. */
+    /** Encodes the record into an off-heap buffer, like LMDB's memory map. */
     @Setup
     public void createRecord() {
         stored = new StoredRecord(SiblingFixtures.siblings(siblings), REPLICA_COUNT, null, true);
@@ -46,7 +46,6 @@ public class RecordCodecBenchmark {
         bytes = ByteBuffer.allocateDirect(out.size()).put(out.array(), 0, out.size()).flip();
     }
 
-    /** Writes it. */
     @Benchmark
     public int encode() {
         out.clear();
@@ -54,7 +53,6 @@ public class RecordCodecBenchmark {
         return out.size();
     }
 
-    /** Reads it. */
     @Benchmark
     public StoredRecord decode() throws MalformedException {
         return RecordCodec.decode(bytes);

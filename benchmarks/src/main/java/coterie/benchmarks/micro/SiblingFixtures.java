@@ -14,7 +14,6 @@ final class SiblingFixtures {
 
     private SiblingFixtures() {}
 
-    /** So many siblings, each by an actor of its own. */
     static Siblings siblings(int count) {
         Siblings siblings = Siblings.NONE;
         for (int i = 1; i <= count; i++) {

@@ -24,7 +24,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 5, time = 1)
 @Fork(1)
 public class SiblingsBenchmark {
-    /** How many values stand side by side. */
+    /** The number of concurrent values. */
     @Param({"1", "3", "20"})
     public int siblings;
 
@@ -33,7 +33,7 @@ public class SiblingsBenchmark {
     private CausalContext context = CausalContext.EMPTY;
     private Sibling newSibling = SiblingFixtures.sibling(1, 1);
 
-    /** Makes a replica with so many siblings, and one that lacks the last of them. */
+    /** Creates a replica with all the siblings, and a stale replica that lacks the last one. */
     @Setup
     public void createReplicas() {
         stale = SiblingFixtures.siblings(siblings - 1);
@@ -48,13 +48,13 @@ public class SiblingsBenchmark {
         return current.write(context, newSibling);
     }
 
-    /** A replica that lacks one sibling takes it in. */
+    /** Merges into a replica that lacks one sibling. */
     @Benchmark
     public Siblings mergeOfOneMore() {
         return stale.merge(current);
     }
 
-    /** Two replicas that are equal, as most are. */
+    /** Merges two equal replicas, which is the common case. */
     @Benchmark
     public Siblings mergeOfEquals() {
         return current.merge(current);

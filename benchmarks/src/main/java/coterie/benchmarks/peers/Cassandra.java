@@ -26,7 +26,7 @@ public final class Cassandra extends ExternalStore {
             </configuration>
             """;
 
-    /** What it reaches into of the JDK. */
+    /** The JDK packages that Cassandra accesses by reflection. */
     private static final List<String> OPENED_PACKAGES =
             List.of(
                     "java.io",
@@ -48,7 +48,7 @@ public final class Cassandra extends ExternalStore {
     private final String java;
 
     /**
-     * @param java the program of a JDK 11 or 17, since it runs on no later one
+     * @param java the java executable of JDK 11 or 17, because Cassandra runs on no later version
      */
     public Cassandra(Path jars, String java) {
         this.jars = jars.toAbsolutePath();
@@ -147,7 +147,7 @@ public final class Cassandra extends ExternalStore {
         return command;
     }
 
-    /** A node rejects the statements until it has heard of the table. */
+    /** Retries, because a node rejects the statements until the table's schema has reached it. */
     private static CqlClientCodec.Statements prepare(Endpoint node)
             throws IOException, InterruptedException {
         for (int tries = 1; ; tries++) {

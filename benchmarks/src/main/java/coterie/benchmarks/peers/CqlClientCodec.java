@@ -44,7 +44,6 @@ final class CqlClientCodec extends FramedClientCodec {
         this.statements = statements;
     }
 
-    /** Makes the table. */
     static void createSchema(Endpoint node) throws IOException {
         try (SocketChannel channel = SocketChannel.open(node.address())) {
             handshake(channel);
@@ -108,7 +107,8 @@ final class CqlClientCodec extends FramedClientCodec {
         byte[] body = in.readNBytes(in.readInt());
         if (opcode == ERROR) {
             throw new IOException(
-                    "Cassandra says " + new String(body, UTF_8).replaceAll("\\p{Cntrl}", ""));
+                    "Cassandra returned an error: "
+                            + new String(body, UTF_8).replaceAll("\\p{Cntrl}", ""));
         }
         return ByteBuffer.wrap(body);
     }

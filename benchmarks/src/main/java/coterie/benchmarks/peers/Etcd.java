@@ -51,8 +51,8 @@ public final class Etcd extends ExternalStore {
                             "--listen-peer-urls=" + peerUrl,
                             "--initial-advertise-peer-urls=" + peerUrl,
                             "--initial-cluster=" + members,
-                            // It keeps every revision, and would reject writes beyond 2 GiB of
-                            // them.
+                            // etcd keeps every revision, and by default rejects writes once they
+                            // take 2 GiB.
                             "--quota-backend-bytes=" + (8L << 30)));
         }
         for (int node = 0; node < NODES; node++) {

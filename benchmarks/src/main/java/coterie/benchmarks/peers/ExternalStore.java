@@ -26,16 +26,16 @@ public abstract class ExternalStore {
 
     ExternalStore() {}
 
-    /** As it stands in tables. */
+    /** Returns the store's name in reports. */
     public abstract String name();
 
-    /** Its version, and how it is set up and asked. */
+    /** Describes the store's version, its configuration and the requests that it receives. */
     public abstract String describeSetup() throws IOException;
 
-    /** How to install it, or null where it is there. */
+    /** Returns the command that installs the store, or null if it is installed. */
     public abstract @Nullable String installCommandIfMissing();
 
-    /** Starts three nodes, and returns once each serves. */
+    /** Starts three nodes, and returns once all are ready. */
     public abstract SystemUnderTest start(ProcessCluster cluster)
             throws IOException, InterruptedException;
 
@@ -73,7 +73,7 @@ public abstract class ExternalStore {
                         .redirectOutput(directory.resolve("log").toFile()));
     }
 
-    /** Waits until a node's log says so. */
+    /** Waits until a node's log contains the text. */
     final void awaitLogMessage(ProcessCluster cluster, int node, String text)
             throws IOException, InterruptedException {
         long startNanos = System.nanoTime();
@@ -84,7 +84,7 @@ public abstract class ExternalStore {
                 List<String> lines = Files.readAllLines(log, ISO_8859_1);
                 throw new IOException(
                         name()
-                                + " does not start: "
+                                + " failed to start: "
                                 + String.join(
                                         "\n",
                                         lines.subList(

@@ -15,12 +15,12 @@ abstract class FramedClientCodec implements WireProtocol.ClientCodec {
     private ByteBuffer partialFrame = ByteBuffer.allocate(0);
 
     /**
-     * The length of the frame with which the bytes begin, or more than there are where they do not
-     * tell yet.
+     * Returns the length of the first frame in the buffer. If that is not known yet, returns any
+     * length beyond the buffer's limit.
      */
     abstract int frameBytes(ByteBuffer bytes);
 
-    /** Takes a frame, and returns the answer if it ends one. */
+    /** Consumes a frame. Returns the response that it completes, or null. */
     abstract @Nullable ServerResponse decodeFrame(ByteBuffer frame) throws IOException;
 
     @Override
@@ -42,7 +42,7 @@ abstract class FramedClientCodec implements WireProtocol.ClientCodec {
         return response;
     }
 
-    /** A read has found its value where the answer is long enough to hold it. */
+    /** A read counts as found if its response is long enough to contain a value. */
     static ServerResponse readResponse(int responseBytes, PayloadGenerator values) {
         return responseBytes > values.length()
                 ? new ServerResponse(200, values.length(), null, null)

@@ -34,10 +34,10 @@ final class GrpcClientCodec extends FramedClientCodec {
     private static final int ACK = 1;
     private static final int END_HEADERS = 4;
 
-    /** More than a connection receives in a run, so the window is opened once. */
+    /** More than a connection receives in a run, so one flow-control window update is enough. */
     private static final int WINDOW_BYTES = 2_000_000_000;
 
-    /** The tags of protobuf's fields 1 and 2, each of bytes. */
+    /** The protobuf tags of the length-delimited fields 1 (key) and 2 (value). */
     private static final byte KEY_TAG = 0x0a;
 
     private static final byte VALUE_TAG = 0x12;
@@ -50,7 +50,7 @@ final class GrpcClientCodec extends FramedClientCodec {
     private final Http2HeadersEncoder hpack = new DefaultHttp2HeadersEncoder();
     private final ByteBuf encoded = Unpooled.buffer();
 
-    /** What is owed to the server leaves with the next request. */
+    /** The connection preface and control frames that are sent with the next request. */
     private final ByteBuffer pendingFrames = ByteBuffer.allocate(1_024);
 
     private int streamId = -1;
@@ -128,7 +128,7 @@ final class GrpcClientCodec extends FramedClientCodec {
         } else if (type == PING && flags != ACK) {
             putFrameHeader(pendingFrames, payload.remaining(), PING, ACK, 0).put(payload);
         } else if (type == RESET || type == GO_AWAY) {
-            throw new IOException("etcd has ended the stream");
+            throw new IOException("etcd reset the stream or closed the connection");
         } else if (type == HEADERS && (flags & END_STREAM) != 0) {
             // A call that fails has trailers and no message.
             return responseBytes == 0

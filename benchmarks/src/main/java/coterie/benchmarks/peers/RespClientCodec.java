@@ -59,7 +59,9 @@ final class RespClientCodec extends FramedClientCodec {
             case '+' -> null;
             case ':' -> frame.get(1) == '0' ? failureResponse("no replica") : WRITTEN;
             case '$' -> readResponse(frame.limit(), values);
-            default -> throw new IOException("Redis says " + US_ASCII.decode(frame));
+            default ->
+                    throw new IOException(
+                            "unexpected response from Redis: " + US_ASCII.decode(frame));
         };
     }
 }

@@ -15,7 +15,8 @@ record ClusterSetup(
 
     ClusterSetup {
         if (nodes < 1 || nodes > 9) {
-            throw new IllegalArgumentException(nodes + " nodes: 1 to 9 are measured");
+            throw new IllegalArgumentException(
+                    "the number of nodes must be from 1 to 9, not " + nodes);
         }
     }
 

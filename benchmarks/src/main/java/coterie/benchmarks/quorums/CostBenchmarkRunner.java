@@ -31,7 +31,7 @@ import org.openjdk.jmh.util.Statistics;
  */
 final class CostBenchmarkRunner {
 
-    /** One latency in a hundred, or a thousand, must be beyond what is called p99, or p99.9. */
+    /** A percentile is reported only if there are enough samples for one to lie above it. */
     private static final int SAMPLES_FOR_P99 = 100;
 
     private static final int SAMPLES_FOR_P999 = 1000;
@@ -42,13 +42,13 @@ final class CostBenchmarkRunner {
     /**
      * The number, concurrency and duration of the runs.
      *
-     * @param runs of each case
+     * @param runs the number of runs of each case
      * @param throughputClients the number of clients for measuring throughput
      * @param latencyClients the number of clients for measuring latency
      * @param duration the duration of each of these two measurements
-     * @param warmup the warm-up before each
-     * @param jitWarmup how long the first cluster is loaded at the start, so that the JIT compiler
-     *     has seen every request type
+     * @param warmup the unmeasured period before each measurement
+     * @param jitWarmup how long the first cluster is under load at the start, so that the JIT
+     *     compiler has seen every request type
      */
     record RunSettings(
             int runs,
@@ -62,11 +62,14 @@ final class CostBenchmarkRunner {
      * One section of the results.
      *
      * @param setup the cluster configuration
-     * @param quorum which nodes' responses count
+     * @param quorum whether quorums are strict or sloppy
      */
     record Section(ClusterSetup setup, Quorum.Kind quorum) {
 
-        /** What is asked in it: all that its number of nodes allows and no smaller one does. */
+        /**
+         * Returns the cases for this section's cluster size, except those that are measured on a
+         * smaller cluster.
+         */
         List<CostCase> cases() {
             List<CostCase> cases = new ArrayList<>();
             for (Request request : List.of(Request.READ, Request.WRITE)) {
@@ -90,7 +93,10 @@ final class CostBenchmarkRunner {
             return new CostCase(setup, quorum, request, quorumSize);
         }
 
-        /** These rows are always strict and need synced disks, so one kind of part has them. */
+        /**
+         * Returns the rows for sessions, strong keys and transactions. Only sections with three
+         * nodes, strict quorums and synced disks have them.
+         */
         List<CostCase.Row> sessionAndStrongRows() {
             return quorum == Quorum.Kind.STRICT
                             && setup.synced()
@@ -105,7 +111,7 @@ final class CostBenchmarkRunner {
         this.progress = progress;
     }
 
-    /** Measures; the prices come in the order of the parts. */
+    /** Measures all cases, and returns their costs in the order of the sections. */
     Map<CostCase, Runs<RequestCost>> measure(List<Section> sections) throws RunnerException {
         Map<CostCase, Runs<RequestCost>> runs = new LinkedHashMap<>();
         try {
@@ -118,7 +124,7 @@ final class CostBenchmarkRunner {
                         runs.computeIfAbsent(costCase, _ -> new Runs<>()).add(measure(costCase));
                     }
                 }
-                // The next run has fresh clusters even if there is but one shape.
+                // Each run gets new clusters, even if there is only one setup.
                 InProcessCluster.closeShared();
             }
         } finally {

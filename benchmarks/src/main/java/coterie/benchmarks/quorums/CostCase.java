@@ -8,7 +8,7 @@ import java.util.Locale;
  * One case of the cost benchmark: a request type and quorum on one cluster configuration.
  *
  * @param setup the cluster configuration
- * @param quorum which nodes' responses count
+ * @param quorum whether quorums are strict or sloppy
  * @param request the request type
  * @param quorumSize the number of replicas and of required responses
  */
@@ -35,7 +35,7 @@ record CostCase(ClusterSetup setup, Quorum.Kind quorum, Request request, QuorumS
         SNAPSHOT,
         TRANSACTION;
 
-        /** The benchmark's method. */
+        /** The name of the method in {@link RequestTypeBenchmark}. */
         String benchmarkMethod() {
             return switch (this) {
                 case READ, WRITE, SNAPSHOT, TRANSACTION -> label();

@@ -20,7 +20,10 @@ import java.util.function.ToDoubleFunction;
  */
 final class CostCharts {
 
-    /** The setting of which the others' circumstances are shown: it overlaps and bears a loss. */
+    /**
+     * The setting that is compared across conditions. Its quorums overlap, and it tolerates one
+     * failed replica.
+     */
     private static final QuorumSetting DEFAULT_SETTING = new QuorumSetting(3, 2, 2);
 
     private static final MeasuredValue MISSING = MeasuredValue.of(Double.NaN);
@@ -29,15 +32,15 @@ final class CostCharts {
     private final Map<CostCase, Runs<RequestCost>> costs;
 
     /**
-     * @param sections at least one; the settings' prices are of the first and of those that differ
-     *     from it in the number of nodes alone
+     * @param sections at least one section. Quorum settings are compared within the first section
+     *     and those that differ from it only in the number of nodes.
      */
     CostCharts(List<CostBenchmarkRunner.Section> sections, Map<CostCase, Runs<RequestCost>> costs) {
         this.sections = sections;
         this.costs = costs;
     }
 
-    /** By the names that their files end in. */
+    /** Returns the charts, keyed by the suffixes of their file names. */
     Map<String, Chart> all() {
         CostBenchmarkRunner.Section baseline = sections.getFirst();
         List<CostBenchmarkRunner.Section> comparableSections =
@@ -66,12 +69,12 @@ final class CostCharts {
         charts.put("throughput", throughput(baseline, settings));
         charts.put(
                 "latency",
-                latency("Latency of few clients: " + describe(baseline), "N,R,W", settings));
+                latency("Latency at low load: " + describe(baseline), "N,R,W", settings));
         if (conditions.size() > 1) {
             charts.put(
                     "circumstances",
                     latency(
-                            "Latency of few clients, N,R,W = %s, links %s"
+                            "Latency at low load, N,R,W = %s, links %s"
                                     .formatted(
                                             DEFAULT_SETTING,
                                             baseline.setup().linkLatency().label()),
@@ -114,8 +117,8 @@ final class CostCharts {
 
     private Chart throughput(CostBenchmarkRunner.Section baseline, List<BarGroup> groups) {
         return new BarChart(
-                "Throughput of many clients: " + describe(baseline),
-                "requests a second",
+                "Throughput at high load: " + describe(baseline),
+                "requests per second",
                 "N,R,W",
                 labels(groups),
                 List.of(
@@ -153,7 +156,7 @@ final class CostCharts {
                                     : group.setting().writeQuorum();
                     Runs<RequestCost> cost =
                             costs.get(group.section().caseFor(request, quorumSize));
-                    // Requests that all failed have a latency, but nobody wants to pay it.
+                    // If all requests failed, their latency is meaningless.
                     return cost == null || cost.median(RequestCost::perSecond) <= 0
                             ? MISSING
                             : new MeasuredValue(

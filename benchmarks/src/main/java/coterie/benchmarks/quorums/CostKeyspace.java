@@ -27,8 +27,8 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
  * The keys of a measured cluster, with the clients' latest context for each. Every write supersedes
  * the stored value, so siblings do not accumulate as long as a key has one writer at a time and
  * writes are acknowledged. A failed write, as with W = 3 and one of three nodes dead, may still be
- * stored and leave a sibling. Each {@link QuorumSize} therefore has its own, equally large, set of
- * keys.
+ * stored and leave a sibling. Each {@link QuorumSize} therefore has its own set of keys, and all
+ * sets have the same size.
  */
 final class CostKeyspace {
 
@@ -44,7 +44,7 @@ final class CostKeyspace {
     private record KeySet(List<Key> keys, AtomicReferenceArray<CausalContext> contexts) {}
 
     /**
-     * @param keys how many for each need, at least 1
+     * @param keys the number of keys for each quorum size, at least 1
      */
     CostKeyspace(int keys) {
         this.keys = keys;
@@ -57,12 +57,12 @@ final class CostKeyspace {
         return keys;
     }
 
-    /** What clients write. */
+    /** The value that clients write. */
     Value value() {
         return value;
     }
 
-    /** The same as a write of a strong key. */
+    /** An unconditional write of {@link #value} to a strong key. */
     StrongRequest.Change strongWrite() {
         return new StrongRequest.Change(Condition.Always.ALWAYS, value);
     }
@@ -87,7 +87,7 @@ final class CostKeyspace {
         return keySet;
     }
 
-    /** Gives every key for the need a value that all of its replicas hold. */
+    /** Creates the keys for a quorum size, and writes a value to all their replicas. */
     void load(List<Server> entryNodes, QuorumSize quorumSize) throws InterruptedException {
         AtomicReferenceArray<CausalContext> contexts = new AtomicReferenceArray<>(keys);
         List<Key> loadedKeys = new ArrayList<>();
@@ -97,7 +97,7 @@ final class CostKeyspace {
             int index = i;
             Key key =
                     Key.of(
-                            "need" + quorumSize.n() + "-" + quorumSize.required(),
+                            "keys" + quorumSize.n() + "-" + quorumSize.required(),
                             String.format(Locale.ROOT, "key%08d", i)
                                     .getBytes(StandardCharsets.US_ASCII));
             loadedKeys.add(key);

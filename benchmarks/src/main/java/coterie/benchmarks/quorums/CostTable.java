@@ -31,7 +31,7 @@ final class CostTable {
         this.costs = costs;
     }
 
-    /** A table for each part. */
+    /** Prints a table for each section. */
     void markdown(PrintWriter out) {
         ResultTable<Row> table =
                 new ResultTable<Row>()
@@ -76,7 +76,10 @@ final class CostTable {
                 .column("failed", caseOf.andThen(cell("all", CostTable::failed)));
     }
 
-    /** A cell that is blank if its case was not measured, and fixed if no request succeeded. */
+    /**
+     * Returns a cell formatter. The cell is blank if its case was not measured, and shows {@code
+     * ifAllFailed} if no request succeeded.
+     */
     private Function<CostCase, Object> cell(
             Object ifAllFailed, Function<Runs<RequestCost>, String> text) {
         return costCase -> {

@@ -13,7 +13,7 @@ final class DefaultCostSections {
     private DefaultCostSections() {}
 
     /**
-     * @param isShort leaves out those that tell least
+     * @param isShort whether to omit the least informative sections
      */
     static List<CostBenchmarkRunner.Section> of(boolean isShort) {
         List<CostBenchmarkRunner.Section> sections = new ArrayList<>();

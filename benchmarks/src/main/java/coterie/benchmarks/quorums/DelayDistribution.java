@@ -5,7 +5,7 @@ import java.util.random.RandomGenerator;
 /** A distribution of the delays that are added to messages before they are sent. */
 interface DelayDistribution {
 
-    /** Not at all. */
+    /** No delay. */
     DelayDistribution NONE =
             new DelayDistribution() {
                 @Override
@@ -19,6 +19,6 @@ interface DelayDistribution {
                 }
             };
 
-    /** Draws one, in nanoseconds, 0 or more. */
+    /** Draws a random delay, which is never negative. */
     long nextNanos(RandomGenerator random);
 }

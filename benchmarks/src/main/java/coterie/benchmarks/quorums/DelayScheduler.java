@@ -19,7 +19,10 @@ final class DelayScheduler implements AutoCloseable {
         timer.setRemoveOnCancelPolicy(true);
     }
 
-    /** Runs the task on this line's thread after the time; it must only hand it on. */
+    /**
+     * Runs the task on the scheduler's thread after the delay. The task must only hand work to
+     * another thread.
+     */
     void schedule(long nanos, Runnable task) {
         var _ = timer.schedule(task, nanos, TimeUnit.NANOSECONDS);
     }

@@ -21,8 +21,8 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A blocking client in the nodes' own process. It uses the nodes round-robin, reads any key, and
- * writes only keys that no other client writes. Not thread-safe.
+ * A blocking client in the nodes' own process. It uses the nodes round-robin and reads any key.
+ * Clients write disjoint sets of ordinary keys. Not thread-safe.
  */
 final class InProcessClient {
 
@@ -43,8 +43,8 @@ final class InProcessClient {
     private volatile @Nullable Object strongOutcome;
 
     /**
-     * @param index of this one among all clients, from 0
-     * @param clients how many there are
+     * @param index this client's index, from 0
+     * @param clients the number of clients
      */
     InProcessClient(InProcessCluster cluster, int index, int clients) {
         this.entryNodes = cluster.entryNodes();
@@ -66,7 +66,7 @@ final class InProcessClient {
         return index + clients * random.nextInt(assignedKeyCount);
     }
 
-    /** Reads a key; true if a value came. */
+    /** Reads a random key, and returns whether a value was found. */
     boolean read(QuorumSize quorumSize, Quorum.Kind kind) throws InterruptedException {
         return get(
                                 nextNode(),
@@ -77,7 +77,7 @@ final class InProcessClient {
                 && !result.siblings().isAbsent();
     }
 
-    /** Whether a read returned the write before it. */
+    /** Whether a read returned the preceding write. */
     enum Freshness {
         FRESH,
         STALE,
@@ -87,7 +87,7 @@ final class InProcessClient {
     /** Reads the key that this client has just written with the setting, through another node. */
     Freshness readBack(QuorumSetting setting) throws InterruptedException {
         Key key = keyspace.key(setting.writeQuorum(), lastWrittenKey);
-        // Includes a slow node, because its copy is the most likely to be stale.
+        // The reader may be the slow node, because its copy is the most likely to be stale.
         int writer = runningNodes.indexOf(entryNodes.get(requestCounter % entryNodes.size()));
         Server reader =
                 runningNodes.get(
@@ -123,7 +123,7 @@ final class InProcessClient {
         return readOutcome;
     }
 
-    /** Writes a key over what it holds; true if it was acknowledged. */
+    /** Overwrites one of this client's keys, and returns whether the write was acknowledged. */
     boolean write(QuorumSize quorumSize, Quorum.Kind kind) throws InterruptedException {
         int key = randomAssignedKey();
         nextNode()
@@ -150,7 +150,9 @@ final class InProcessClient {
         return false;
     }
 
-    /** Reads or writes a strong key; true if a value came, or the write took effect. */
+    /**
+     * Reads or writes a strong key, and returns whether a value was found or the write took effect.
+     */
     boolean sendStrongRequest(boolean isWrite) throws InterruptedException {
         Key key = keyspace.key(QuorumSize.MAJORITY_OF_THREE, random.nextInt(keyspace.size()));
         nextNode()
@@ -167,7 +169,10 @@ final class InProcessClient {
                 || strongOutcome instanceof StrongOutcome.Changed;
     }
 
-    /** Reads or writes two strong keys at once; true if that succeeded. */
+    /**
+     * Reads two strong keys in a snapshot, or writes them in a transaction. Returns whether that
+     * succeeded.
+     */
     boolean sendMultiKeyRequest(boolean isWrite) throws InterruptedException {
         int first = randomAssignedKey();
         int second = randomAssignedKey();

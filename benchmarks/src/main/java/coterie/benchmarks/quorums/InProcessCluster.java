@@ -38,7 +38,7 @@ final class InProcessCluster implements AutoCloseable {
     private static @Nullable InProcessCluster shared;
 
     static {
-        // Clusters are killed here, one node after the other, and nobody wants to read of it.
+        // Suppress the log messages caused by killing the nodes one by one.
         Logging.setLevel("warn");
         Runtime.getRuntime().addShutdownHook(new Thread(InProcessCluster::closeShared));
     }
@@ -75,11 +75,11 @@ final class InProcessCluster implements AutoCloseable {
     }
 
     /**
-     * Starts one.
+     * Starts a cluster and preloads its keys.
      *
-     * @param quorumSizes for which keys are loaded
-     * @param keys how many for each of them
-     * @param observer told of what the nodes say to each other
+     * @param quorumSizes the quorum sizes for which keys are loaded
+     * @param keys the number of keys for each quorum size
+     * @param observer notified of the messages between nodes
      */
     static InProcessCluster start(
             ClusterSetup setup, List<QuorumSize> quorumSizes, int keys, LinkObserver observer)
@@ -108,10 +108,10 @@ final class InProcessCluster implements AutoCloseable {
     }
 
     /**
-     * Returns the shared cluster, after replacing it if it has another shape. JMH creates new state
+     * Returns the shared cluster, after replacing it if it has another setup. JMH creates new state
      * for each case, so cases can only share a cluster through a static field.
      *
-     * @param settings those for which a new cluster loads keys
+     * @param settings the quorum settings for which a new cluster loads keys
      */
     static synchronized InProcessCluster shared(ClusterSetup setup, List<QuorumSetting> settings)
             throws StartException, InterruptedException, IOException {
@@ -142,7 +142,7 @@ final class InProcessCluster implements AutoCloseable {
         Runtime.getRuntime().halt(1);
     }
 
-    /** Clients turn to all nodes alike, but neither to a dead one nor to a slow one. */
+    /** Returns the nodes that clients send requests to: all except a dead or slow one. */
     List<Server> entryNodes() {
         List<Server> nodes = new ArrayList<>();
         for (NodeId id : cluster.nodes()) {
@@ -155,7 +155,7 @@ final class InProcessCluster implements AutoCloseable {
         return List.copyOf(nodes);
     }
 
-    /** All nodes that run, including a slow one. */
+    /** Returns all running nodes, including a slow one. */
     List<Server> runningNodes() {
         return cluster.nodes().stream()
                 .map(cluster::runningServer)
@@ -171,7 +171,8 @@ final class InProcessCluster implements AutoCloseable {
             Server server = cluster.runningServer(id);
             while (server != null && isReachable(server, dead)) {
                 if (System.nanoTime() - deadline > 0) {
-                    throw new IOException("nobody noticed that " + dead + " is dead");
+                    throw new IOException(
+                            "timed out waiting for " + dead + " to be marked unreachable");
                 }
                 Thread.sleep(50);
             }
@@ -188,7 +189,7 @@ final class InProcessCluster implements AutoCloseable {
                 return entry.path("reachable").asBoolean();
             }
         }
-        throw new IOException(server.url() + " knows no " + member);
+        throw new IOException(server.url() + " does not list the member " + member);
     }
 
     ClusterSetup setup() {
@@ -199,13 +200,13 @@ final class InProcessCluster implements AutoCloseable {
         return keyspace;
     }
 
-    /** The node's way in, or null where it does not run. */
+    /** Returns a node's key-value API, or null if the node is not running. */
     @Nullable KeyValueStore storeOf(NodeId node) {
         Server server = cluster.runningServer(node);
         return server == null ? null : server.store();
     }
 
-    /** Ends it as a kill would, since nothing of it is to be kept. */
+    /** Kills the nodes instead of shutting them down, because their data is discarded. */
     @Override
     public void close() {
         cluster.nodes().forEach(cluster::kill);

@@ -30,9 +30,9 @@ final class LatencyInjector implements TransportInterceptor {
     private volatile boolean isEnabled;
 
     /**
-     * @param slowNode whatever of a request is sent to it takes {@link NodeCondition#SLOW_NANOS}
-     *     longer, or null
-     * @param observer told of every message when it is sent and when an answer arrives
+     * @param slowNode the node whose incoming messages are delayed by an extra {@link
+     *     NodeCondition#SLOW_NANOS}, or null
+     * @param observer notified when a message is sent or received
      */
     LatencyInjector(
             LatencyProfile linkLatency,
@@ -46,7 +46,6 @@ final class LatencyInjector implements TransportInterceptor {
         this.observer = observer;
     }
 
-    /** From now on messages are delayed. */
     void enable() {
         isEnabled = true;
     }
@@ -69,7 +68,9 @@ final class LatencyInjector implements TransportInterceptor {
         return delay.nextNanos(random) + (to.equals(slowNode) ? NodeCondition.SLOW_NANOS : 0);
     }
 
-    /** The link's delay for such a message, or null where it is no part of a read or a write. */
+    /**
+     * Returns the delay distribution for a message, or null if it is not part of a read or write.
+     */
     private @Nullable DelayDistribution distributionFor(Message message) {
         return switch (message) {
             case WriteRequest.Replicate _,

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
  * all others (A, R and S). They already include disk time, and the real syncs here add to it.
  */
 enum LatencyProfile {
-    /** Loopback as it is. */
+    /** No added latency. */
     NONE,
     /** LinkedIn, with solid-state disks. */
     LNKD_SSD,
@@ -21,7 +21,7 @@ enum LatencyProfile {
     LNKD_DISK,
     /** Yammer, whose writes have a long tail. */
     YMMR,
-    /** Each node in a data centre of its own, 75 ms from every other, and LNKD-DISK within. */
+    /** Each node is in its own data centre, which adds 75 ms to the latencies of LNKD-DISK. */
     WAN;
 
     private static final double WAN_MILLIS = 75;
@@ -34,7 +34,7 @@ enum LatencyProfile {
     private static final ParetoExponentialDelay YAMMER_OTHERS =
             new ParetoExponentialDelay(.982, 1.5, 3.8, .0217, 0);
 
-    /** Of a message that brings a replica a write. */
+    /** The delays of messages that carry a write to a replica. */
     DelayDistribution writeDelays() {
         return switch (this) {
             case NONE -> DelayDistribution.NONE;
@@ -45,7 +45,7 @@ enum LatencyProfile {
         };
     }
 
-    /** Of acknowledgements, and of a read's request and answer. */
+    /** The delays of acknowledgements, read requests and read replies. */
     DelayDistribution otherDelays() {
         return switch (this) {
             case NONE -> DelayDistribution.NONE;
@@ -55,15 +55,15 @@ enum LatencyProfile {
         };
     }
 
-    /** As the paper writes it. */
+    /** The profile's name in the paper. */
     String label() {
         return this == NONE ? "none" : name().replace('_', '-');
     }
 
     /**
-     * The one of that label, in any case.
+     * Returns the profile with this label, ignoring case.
      *
-     * @throws IllegalArgumentException where there is none
+     * @throws IllegalArgumentException if there is none
      */
     static LatencyProfile fromLabel(String label) {
         return Arrays.stream(values())

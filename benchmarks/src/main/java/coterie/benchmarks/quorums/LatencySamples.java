@@ -5,7 +5,7 @@ import java.util.Arrays;
 /** A thread-safe collection of measured latencies, in milliseconds. */
 final class LatencySamples {
 
-    /** What comes beyond is not kept: so many are enough to draw from. */
+    /** Further samples are dropped, because these are enough to estimate the distribution. */
     static final int MAX_SAMPLES = 1 << 18;
 
     private double[] millis = new double[1024];
@@ -21,7 +21,7 @@ final class LatencySamples {
         millis[size++] = nanos / 1e6;
     }
 
-    /** All of them, from the least to the greatest. */
+    /** Returns the samples in ascending order. */
     synchronized double[] sorted() {
         double[] copy = Arrays.copyOf(millis, size);
         Arrays.sort(copy);

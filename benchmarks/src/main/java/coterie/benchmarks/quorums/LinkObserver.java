@@ -7,7 +7,7 @@ import coterie.ring.NodeId;
 /** Observes the messages between the nodes of one process. It may be called on any thread. */
 interface LinkObserver {
 
-    /** Who does not care. */
+    /** Ignores all messages. */
     LinkObserver NONE =
             new LinkObserver() {
                 @Override
@@ -19,9 +19,9 @@ interface LinkObserver {
                 }
             };
 
-    /** A node begins to send a message to another one; the link's delay is still to come. */
+    /** Called when a node sends a message to another node, before the link's delay is applied. */
     void onSend(NodeId from, NodeId to, Message message);
 
-    /** What the node hears through. */
+    /** Wraps a node's listener, to observe the messages that the node receives. */
     PeerListener wrapListener(NodeId self, PeerListener listener);
 }

@@ -2,13 +2,13 @@ package coterie.benchmarks.quorums;
 
 /** The fault, if any, of the cluster's last node. */
 public enum NodeCondition {
-    /** Nothing. */
+    /** The node is healthy. The command line and the reports call this "quiet". */
     QUIET,
-    /** Whatever it is asked or told arrives 10 ms later, so every answer of its is 10 ms late. */
+    /** Messages to the node are delayed by 10 ms, so all its replies are 10 ms late. */
     SLOW,
-    /** It was killed, and the others know. */
+    /** The node was killed, and the other nodes have detected that. */
     DEAD;
 
-    /** How much later messages reach the slow one, in nanoseconds. */
+    /** The extra delay of messages to a slow node. */
     static final long SLOW_NANOS = 10_000_000;
 }

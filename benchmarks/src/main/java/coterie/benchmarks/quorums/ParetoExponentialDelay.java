@@ -29,7 +29,7 @@ record ParetoExponentialDelay(
         return Math.round((constantMillis + millis) * NANOS_PER_MILLI);
     }
 
-    /** The same, so much later. */
+    /** Returns this distribution with an additional constant delay. */
     ParetoExponentialDelay plus(double millis) {
         return new ParetoExponentialDelay(
                 paretoShare, minMillis, alpha, lambda, constantMillis + millis);

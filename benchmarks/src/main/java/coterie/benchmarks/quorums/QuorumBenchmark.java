@@ -62,13 +62,13 @@ public class QuorumBenchmark {
 
     @Param public Scenario scenario = Scenario.LOOPBACK;
 
-    /** N/R/W. */
+    /** The replica count, read quorum and write quorum, as N/R/W. */
     @Param({"3/1/1", "3/2/2", "3/3/3"})
     public String nrw = "";
 
     @Param public QuorumWorkload workload = QuorumWorkload.READ;
 
-    /** The reads, and the writes, per second of all clients in the paced workload. */
+    /** The target rate of the paced workload, in read-write pairs per second over all clients. */
     @Param(DEFAULT_RATE)
     public int rate;
 
@@ -162,7 +162,8 @@ public class QuorumBenchmark {
     }
 
     /**
-     * Clients take evenly spaced turns. One that is still waiting for a response skips its turn.
+     * Clients send in evenly spaced time slots. A client that is still waiting for a response skips
+     * its slot.
      */
     private void awaitTimeSlot(ThreadParams thread) {
         long intervalNanos = Math.max(1, TimeUnit.SECONDS.toNanos(1) / rate);
@@ -185,7 +186,8 @@ public class QuorumBenchmark {
         } else if (scheduleFile != null) {
             counters.failed++;
         } else {
-            // JMH's score counts every call that returns, and only the command subtracts failures.
+            // JMH's score would count a failed request as a success. Only QuorumsCommand corrects
+            // for that, so a standalone run must fail.
             throw new IllegalStateException("a request failed in " + currentCase().encode());
         }
         return succeeded;

@@ -1,6 +1,6 @@
 package coterie.benchmarks.quorums;
 
-/** What one iteration of {@link QuorumBenchmark} measures. */
+/** The scenario, quorum setting and workload of one iteration of {@link QuorumBenchmark}. */
 record QuorumCase(Scenario scenario, QuorumSetting setting, QuorumWorkload workload) {
 
     /** Parses the result of {@link #encode}. */

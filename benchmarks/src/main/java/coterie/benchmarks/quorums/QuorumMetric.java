@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.function.Function;
 import org.HdrHistogram.Histogram;
 
-/** A figure that is reported for each setting, and how it is computed from runs. */
+/** A metric that is reported for each setting, and how it is computed from runs. */
 enum QuorumMetric {
     READS_PER_SECOND,
     READ_P50_MS,
@@ -17,14 +17,20 @@ enum QuorumMetric {
     WRITE_P999_MS,
     STALE_PERCENT;
 
-    /** With fewer expected beyond a percentile, over 5% of measurements would see none there. */
+    /**
+     * The number of samples that must be expected above a percentile. With fewer, over 5% of
+     * measurements would have no sample in that tail.
+     */
     private static final int MIN_TAIL_SAMPLES = 3;
 
     String label() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Whether a case contributes. Settings with the same R share reads, and likewise for W. */
+    /**
+     * Whether a case contributes to this metric of the setting. Settings with the same N and R
+     * share read results, and those with the same N and W share write results.
+     */
     boolean includesCase(QuorumCase quorumCase, QuorumSetting setting) {
         boolean sameR = quorumCase.setting().readQuorum().equals(setting.readQuorum());
         boolean sameW = quorumCase.setting().writeQuorum().equals(setting.writeQuorum());

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
 
-/** Every figure of a comparison with its error bar, as it is saved in CSV. */
+/** Every metric of a comparison with its confidence interval, as it is saved in CSV. */
 record QuorumResults(List<Estimate> estimates) {
 
     private static final int RESAMPLES = 400;
@@ -17,7 +17,10 @@ record QuorumResults(List<Estimate> estimates) {
 
     record Row(Scenario scenario, QuorumSetting setting) {}
 
-    /** A figure with its 95% confidence interval. What the samples do not support is NaN. */
+    /**
+     * A metric's value with its 95% confidence interval. Either is NaN if there are too few
+     * samples.
+     */
     record Estimate(Row row, QuorumMetric metric, MeasuredValue measurement, long samples) {}
 
     static QuorumResults of(
@@ -33,7 +36,10 @@ record QuorumResults(List<Estimate> estimates) {
         return new QuorumResults(estimates);
     }
 
-    /** Bootstraps over whole runs, because one stall delays many requests of the same run. */
+    /**
+     * Computes a bootstrap confidence interval. It resamples entire runs, because one stall delays
+     * many requests of the same run.
+     */
     private static Estimate estimate(Row row, QuorumMetric metric, List<QuorumRun> allRuns) {
         List<QuorumRun> runs =
                 allRuns.stream()

@@ -42,15 +42,18 @@ record QuorumSchedule(
                     addUnmeasured(steps, warmUpCases, warmUpIterations);
                 }
                 addRounds(steps, throughputCases, rounds, random);
-                // At N = 3, three settings contribute latencies to each R and W. At N = 5, most
-                // have one.
+                // At N = 3, three settings contribute latency samples to each R and W. At N = 5,
+                // usually only one does, so it gets twice the rounds.
                 addRounds(steps, pacedCases, n == 3 ? rounds : 2 * rounds, random);
             }
         }
         return steps;
     }
 
-    /** One case for each distinct value of what the workload depends on. */
+    /**
+     * Returns one case for each distinct value of {@code distinctBy} among the settings with this
+     * N.
+     */
     private List<QuorumCase> cases(
             Scenario scenario,
             int n,

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  */
 record QuorumSetting(int n, int r, int w) {
 
-    /** Those of the price list. */
+    /** The settings that {@code bench prices} measures. */
     static final List<QuorumSetting> COST_TABLE_SETTINGS =
             List.of(
                     new QuorumSetting(1, 1, 1),
@@ -25,7 +25,7 @@ record QuorumSetting(int n, int r, int w) {
                     new QuorumSetting(3, 3, 3),
                     new QuorumSetting(5, 3, 3));
 
-    /** What {@code bench quorums} compares by default. */
+    /** The settings that {@code bench quorums} compares by default. */
     static final List<QuorumSetting> COMPARISON_SETTINGS =
             Stream.of(
                             "3/1/1", "3/1/2", "3/2/1", "3/2/2", "3/1/3", "3/3/1", "3/2/3", "3/3/2",
@@ -42,7 +42,7 @@ record QuorumSetting(int n, int r, int w) {
         return new QuorumSetting(text.charAt(0) - '0', text.charAt(2) - '0', text.charAt(4) - '0');
     }
 
-    /** N/R/W. JMH and CSV would split it at commas. */
+    /** Returns N/R/W, with slashes because JMH and CSV treat commas as separators. */
     String label() {
         return n + "/" + r + "/" + w;
     }
@@ -55,14 +55,12 @@ record QuorumSetting(int n, int r, int w) {
         return new QuorumSize(n, w);
     }
 
-    /** Whether every read meets a replica that has acknowledged the last write: W+R&gt;N. */
+    /** Whether every read quorum intersects every write quorum: W+R&gt;N. */
     boolean quorumsOverlap() {
         return w + r > n;
     }
 
-    /**
-     * Whether it is measured with so many nodes: 3 where they suffice, else as many as it needs.
-     */
+    /** Whether this setting is measured on a cluster of this size, which is N but at least 3. */
     boolean isMeasuredOn(int nodes) {
         return Math.max(3, n) == nodes;
     }

@@ -10,16 +10,17 @@ package coterie.benchmarks.quorums;
  */
 record QuorumSize(int n, int required) {
 
-    /** That of a strong key: a majority of three. */
+    /** The quorum of strong keys and of sessions. */
     static final QuorumSize MAJORITY_OF_THREE = new QuorumSize(3, 2);
 
     QuorumSize {
         if (required < 1 || required > n) {
-            throw new IllegalArgumentException(required + " of " + n);
+            throw new IllegalArgumentException(
+                    "required responses must be from 1 to " + n + ", not " + required);
         }
     }
 
-    /** Reads what {@link #toString} writes, as {@code 3/2}. */
+    /** Parses the format of {@link #toString}, such as {@code 3/2}. */
     static QuorumSize parse(String text) {
         int slash = text.indexOf('/');
         return new QuorumSize(

@@ -1,6 +1,6 @@
 package coterie.benchmarks.quorums;
 
-/** What the clients of {@link QuorumBenchmark} do. */
+/** The request patterns of the clients of {@link QuorumBenchmark}. */
 public enum QuorumWorkload {
     /** Reads without a pause, for throughput. */
     READ,

@@ -202,8 +202,8 @@ public final class QuorumsCommand extends BenchmarkCommand {
     }
 
     private Options options(List<QuorumSchedule.Step> steps, Path file) {
-        // One value for each parameter gives one fork. It gets this JVM's flags, which the report
-        // lists.
+        // With a single value for each parameter, JMH starts one fork. The fork gets this JVM's
+        // flags, which the report lists.
         QuorumCase first = steps.getFirst().quorumCase();
         List<String> flags = ManagementFactory.getRuntimeMXBean().getInputArguments();
         return new OptionsBuilder()

@@ -1,14 +1,15 @@
 package coterie.benchmarks.quorums;
 
 /**
- * The throughput and latency of one run of a {@link CostCase}.
+ * The throughput and latency of one run of a {@link CostCase}. Throughput is measured with many
+ * clients, and latency with few.
  *
- * @param perSecond successful requests, with many clients
- * @param failedShare the share of requests that failed, 0 to 1, with many clients
- * @param samples how many latencies were taken, with few clients
- * @param p50 in milliseconds
- * @param p99 in milliseconds; NaN if there are too few samples
- * @param p999 in milliseconds; NaN if there are too few samples
+ * @param perSecond the successful requests per second
+ * @param failedShare the fraction of requests that failed in the throughput measurement
+ * @param samples the number of latency samples
+ * @param p50 the median latency in milliseconds
+ * @param p99 the 99th percentile in milliseconds, or NaN if there are too few samples
+ * @param p999 the 99.9th percentile in milliseconds, or NaN if there are too few samples
  */
 record RequestCost(
         double perSecond, double failedShare, long samples, double p50, double p99, double p999) {}

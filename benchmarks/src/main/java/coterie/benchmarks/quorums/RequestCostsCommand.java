@@ -113,7 +113,7 @@ public final class RequestCostsCommand extends BenchmarkCommand {
 
     @Mixin private final TableOptions tables = new TableOptions();
 
-    /** Made by the command line. */
+    /** Called by picocli. */
     public RequestCostsCommand() {}
 
     @Override

@@ -44,15 +44,15 @@ import org.openjdk.jmh.infra.ThreadParams;
             ForkFlags.UNSAFE
         })
 public class RequestTypeBenchmark {
-    /** How many nodes. */
+    /** The number of nodes. */
     @Param("3")
     public int nodes;
 
-    /** What lies between them, by {@link LatencyProfile#label}. */
+    /** The latency between nodes, as a {@link LatencyProfile#label}. */
     @Param("none")
     public String links = "none";
 
-    /** What is wrong with the last one. */
+    /** The fault of the last node. */
     @Param({"QUIET", "SLOW", "DEAD"})
     public NodeCondition fault = NodeCondition.QUIET;
 
@@ -60,21 +60,21 @@ public class RequestTypeBenchmark {
     @Param({"true", "false"})
     public boolean synced;
 
-    /** Whose answers count. */
+    /** Whether fallback nodes count towards the quorum (sloppy) or not (strict). */
     @Param({"STRICT", "SLOPPY"})
     public Quorum.Kind quorum = Quorum.Kind.STRICT;
 
-    /** N, and how many of them are waited for. */
+    /** N and the number of required responses. */
     @Param({"1/1", "3/1", "3/2", "3/3"})
     public String replicas = "3/1";
 
     private QuorumSize quorumSize = new QuorumSize(3, 1);
     private @Nullable InProcessCluster cluster;
 
-    /** Made by JMH. */
+    /** Called by JMH. */
     public RequestTypeBenchmark() {}
 
-    /** Takes the cluster of that shape. */
+    /** Reuses the shared cluster if it has the same setup. */
     @Setup
     public void startCluster() throws StartException, InterruptedException, IOException {
         quorumSize = QuorumSize.parse(replicas);
@@ -105,10 +105,9 @@ public class RequestTypeBenchmark {
 
         private @Nullable InProcessClient client;
 
-        /** Made by JMH. */
+        /** Called by JMH. */
         public Caller() {}
 
-        /** Lets the client know who it is among all. */
         @Setup
         public void createClient(RequestTypeBenchmark benchmark, ThreadParams threads) {
             InProcessCluster cluster = benchmark.cluster;
@@ -134,31 +133,26 @@ public class RequestTypeBenchmark {
         }
     }
 
-    /** A read. */
     @Benchmark
     public void read(Caller caller) throws InterruptedException {
         caller.count(caller.client().read(quorumSize, quorum));
     }
 
-    /** A write. */
     @Benchmark
     public void write(Caller caller) throws InterruptedException {
         caller.count(caller.client().write(quorumSize, quorum));
     }
 
-    /** A read of a strong key. */
     @Benchmark
     public void strongRead(Caller caller) throws InterruptedException {
         caller.count(caller.client().sendStrongRequest(false));
     }
 
-    /** A write of one. */
     @Benchmark
     public void strongWrite(Caller caller) throws InterruptedException {
         caller.count(caller.client().sendStrongRequest(true));
     }
 
-    /** A read in a session. */
     @Benchmark
     public void sessionRead(Caller caller) throws InterruptedException {
         caller.count(caller.client().read(QuorumSize.MAJORITY_OF_THREE, Quorum.Kind.SESSION));
@@ -176,7 +170,7 @@ public class RequestTypeBenchmark {
         caller.count(caller.client().sendMultiKeyRequest(false));
     }
 
-    /** A transaction that writes two. */
+    /** A transaction that writes two strong keys. */
     @Benchmark
     public void transaction(Caller caller) throws InterruptedException {
         caller.count(caller.client().sendMultiKeyRequest(true));

@@ -15,7 +15,8 @@ import java.util.Map;
 
 /**
  * Draws the measured and predicted fraction of fresh reads against the time since the write's
- * acknowledgement. There is one chart for each latency profile and model.
+ * acknowledgement. There is one chart for each latency profile and each variant of the
+ * Probabilistically Bounded Staleness (PBS) model.
  */
 final class StalenessCharts {
     private static final double PERCENT = 100;
@@ -24,14 +25,14 @@ final class StalenessCharts {
     private final long seed;
 
     /**
-     * @param seed of the predictions
+     * @param seed the random seed of the predictions
      */
     StalenessCharts(List<StalenessResult> results, long seed) {
         this.results = List.copyOf(results);
         this.seed = seed;
     }
 
-    /** By the names that their files end in. */
+    /** Returns the charts, keyed by the suffixes of their file names. */
     Map<String, Chart> all() {
         Map<String, Chart> charts = new LinkedHashMap<>();
         for (StalenessResult result : results) {
@@ -44,7 +45,7 @@ final class StalenessCharts {
 
     private Chart chart(StalenessResult result, WarsModel.RequestRouting model) {
         String modelName =
-                model == WarsModel.RequestRouting.REMOTE ? "PBS" : "PBS, told who coordinates";
+                model == WarsModel.RequestRouting.REMOTE ? "PBS" : "coordinator-aware PBS";
         List<Series> series = new ArrayList<>();
         for (StalenessResult.Series observed : result.series()) {
             series.add(
@@ -68,7 +69,7 @@ final class StalenessCharts {
             }
         }
         return new LineChart(
-                "Fresh reads, and " + modelName + ": " + result.setup(),
+                "Fresh reads compared with " + modelName + ": " + result.setup(),
                 Axis.squareRoot("ms after the acknowledgement"),
                 Axis.linear("% of reads that are fresh"),
                 series);

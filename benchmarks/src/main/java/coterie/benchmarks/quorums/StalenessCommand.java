@@ -73,7 +73,7 @@ public final class StalenessCommand extends BenchmarkCommand {
 
     @Mixin private final TableOptions tables = new TableOptions();
 
-    /** Made by the command line. */
+    /** Called by picocli. */
     public StalenessCommand() {}
 
     @Override
@@ -116,7 +116,10 @@ public final class StalenessCommand extends BenchmarkCommand {
                 seed);
     }
 
-    /** From right after the acknowledgement to well beyond what the links let one expect. */
+    /**
+     * Returns the delays between a write's acknowledgement and the read, from 0 to well beyond the
+     * staleness expected with these links.
+     */
     private List<Double> readDelaysMillis(LatencyProfile latencyProfile) {
         double maxMillis =
                 switch (latencyProfile) {

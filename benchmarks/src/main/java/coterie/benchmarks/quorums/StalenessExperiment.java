@@ -32,7 +32,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class StalenessExperiment {
 
-    /** So many writes and reads are in progress at most; at the bound the next one waits. */
+    /** At this limit, the next trial waits. */
     static final int MAX_CONCURRENT_TRIALS = 4096;
 
     private static final int VALUE_BYTES = 100;
@@ -49,11 +49,11 @@ final class StalenessExperiment {
     /**
      * The parameters of the experiment.
      *
-     * @param settings of N, R and W
-     * @param delaysMillis times between acknowledgement and read, ascending
-     * @param trials for each choice and time
-     * @param perSecond the rate
-     * @param warmUpTrials the number of warm-up trials
+     * @param settings the combinations of N, R and W
+     * @param delaysMillis the delays between acknowledgement and read, ascending
+     * @param trials the number of trials for each setting and delay
+     * @param perSecond the rate of trials
+     * @param warmUpTrials the number of unmeasured trials at the start
      * @param seed determines the order of the trials and the nodes that they use
      */
     record Plan(
@@ -70,8 +70,8 @@ final class StalenessExperiment {
     }
 
     /**
-     * One write and the read that follows it. The slot identifies its choice and delay by their
-     * positions in the plan.
+     * One write and the read that follows it. Each combination of setting and delay has its own
+     * counters; warm-up trials have none.
      */
     private record Trial(int number, QuorumSetting setting, int counterIndex, double delayMillis) {
         static final int NOT_COUNTED = -1;
@@ -89,7 +89,7 @@ final class StalenessExperiment {
         this.random = new SplittableRandom(plan.seed());
     }
 
-    /** Runs all trials on a new cluster of that shape. */
+    /** Runs all trials on a new cluster. */
     StalenessResult run(ClusterSetup setup)
             throws StartException, InterruptedException, IOException {
         int counterCount = plan.settings().size() * plan.delaysMillis().size();
@@ -216,7 +216,9 @@ final class StalenessExperiment {
         return Objects.requireNonNull(cluster.storeOf(new NodeId("n" + (node + 1))));
     }
 
-    /** A write that its coordinator alone had acknowledged tells how long that took by itself. */
+    /**
+     * A write that only its coordinator has acknowledged gives a sample of the local write latency.
+     */
     private void recordLocalWriteLatency(Trial trial, QuorumReceipt receipt) {
         Long sentNanos = recorder.removeFirstSentNanos(trial.key());
         boolean isCoordinatorOnly =

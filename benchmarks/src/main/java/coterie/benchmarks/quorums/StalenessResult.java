@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 record StalenessResult(ClusterSetup setup, WarsSamples latencies, List<Series> series) {
 
-    /** How many pairs of a write and a read each prediction is drawn from. */
+    /** The number of simulated write-read pairs in each prediction. */
     private static final int SIMULATED_TRIALS = 100_000;
 
     StalenessResult {
@@ -22,10 +22,10 @@ record StalenessResult(ClusterSetup setup, WarsSamples latencies, List<Series> s
     }
 
     /**
-     * From when on reads would be fresh, as {@link WarsModel#freshnessDelays} has it, by the times
-     * measured; null where these are not complete.
+     * Uses {@link WarsModel} and the measured latencies to simulate how long after its
+     * acknowledgement each write becomes visible. Returns null if a kind of latency has no samples.
      *
-     * @param seed of what is drawn: the same gives the same
+     * @param seed makes the prediction reproducible
      */
     double @Nullable [] predictFreshnessDelays(
             WarsModel.RequestRouting model, QuorumSetting setting, long seed) {
@@ -48,8 +48,8 @@ record StalenessResult(ClusterSetup setup, WarsSamples latencies, List<Series> s
         }
 
         /**
-         * The least measured time from which on no fewer than this share of reads was fresh; NaN if
-         * not even the last one shows it.
+         * Returns the smallest measured delay at and after which at least this share of reads was
+         * fresh, or NaN if there is none.
          */
         double visibilityMillis(double share) {
             double minDelayMillis = Double.NaN;
@@ -77,8 +77,8 @@ record StalenessResult(ClusterSetup setup, WarsSamples latencies, List<Series> s
         }
 
         /**
-         * The bounds within which the share lies with 95 % confidence (Wilson, 1927), which tell
-         * something even where none was stale.
+         * Returns the bounds of the 95% Wilson score interval (Wilson, 1927) of the stale share. It
+         * is meaningful even if no read was stale.
          */
         double[] confidenceInterval() {
             double z = 1.96;

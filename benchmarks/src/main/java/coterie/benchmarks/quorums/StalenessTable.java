@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Measured and predicted stale reads, as Markdown tables and CSV. */
 final class StalenessTable {
-    /** The share of reads that must be fresh: the paper's t-visibility at 99.9 %. */
+    /**
+     * The share of reads that must be fresh, as in the t-visibility of Probabilistically Bounded
+     * Staleness (PBS; Bailis et al., 2012).
+     */
     private static final double VISIBILITY_QUANTILE = .999;
 
     /** One point of a series, with the predictions of both models for that series. */
@@ -53,10 +56,10 @@ final class StalenessTable {
         for (StalenessResult result : results) {
             ClusterSetup setup = result.setup();
             out.printf("%n**%s**%n%n", setup);
-            out.printf("- link, writes: %s%n", setup.linkLatency().writeDelays());
-            out.printf("- link, all else: %s%n", setup.linkLatency().otherDelays());
+            out.printf("- link delay of writes: %s%n", setup.linkLatency().writeDelays());
+            out.printf("- link delay of other messages: %s%n", setup.linkLatency().otherDelays());
             out.println(
-                    "- one way, measured, p50 and p99.9 in ms: "
+                    "- measured one-way latency, p50 and p99.9 in ms: "
                             + oneWayLatencies(result.latencies()));
             out.println();
             table.printMarkdown(
@@ -67,7 +70,7 @@ final class StalenessTable {
         }
     }
 
-    /** Prints a line for each choice and time. */
+    /** Prints a line for each quorum setting and read delay. */
     void csv(PrintWriter out) {
         List<Row> rows = new ArrayList<>();
         results.forEach(

@@ -40,19 +40,19 @@ final class WarsRecorder implements LinkObserver {
             long requestSentNanos,
             long replySentNanos) {}
 
-    /** From now on times are kept. */
     void startRecording() {
         recording = true;
     }
 
     /**
-     * When the key's write was first sent to another replica, or null if it was not; forgets it.
+     * Removes and returns the time at which the key's write was first sent to another replica, or
+     * null if it was not sent.
      */
     @Nullable Long removeFirstSentNanos(Key key) {
         return firstSentNanos.remove(key);
     }
 
-    /** What was measured until now, with local times of writes that somebody else measured. */
+    /** Returns the samples so far, combined with the caller's samples of local write latency. */
     WarsSamples samples(LatencySamples local) {
         return new WarsSamples(
                 writeLatencies.sorted(),

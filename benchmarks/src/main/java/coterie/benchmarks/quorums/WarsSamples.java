@@ -5,16 +5,17 @@ import java.util.Arrays;
 import java.util.random.RandomGenerator;
 
 /**
- * Sorted samples of one-way message latencies in milliseconds, named as in the WARS model.
+ * Sorted samples of the one-way message latencies of the WARS model (write, acknowledgement, read,
+ * response) of Bailis et al., 2012.
  *
- * @param writeMillis a write request, until the replica has the write
- * @param ackMillis its acknowledgement
- * @param readMillis a read request, until the replica has read
- * @param responseMillis its response
- * @param localWriteMillis a write at the coordinating replica, from the time when it is sent to the
- *     others
+ * @param writeMillis the time from sending a write until the replica has stored it
+ * @param ackMillis the transit time of its acknowledgement
+ * @param readMillis the time from sending a read until the replica has executed it
+ * @param responseMillis the transit time of its response
+ * @param localWriteMillis the time until the coordinator has stored a write, counted from when it
+ *     sent the write to the other replicas
  */
-@SuppressWarnings("ArrayRecordComponent") // measurements, compared by nobody
+@SuppressWarnings("ArrayRecordComponent") // instances are never compared
 record WarsSamples(
         double[] writeMillis,
         double[] ackMillis,
@@ -23,7 +24,6 @@ record WarsSamples(
         double[] localWriteMillis)
         implements WarsModel.LatencySource {
 
-    /** Whether there is something to draw from of each kind. */
     boolean hasSamplesOfEveryKind() {
         return writeMillis.length > 0
                 && ackMillis.length > 0

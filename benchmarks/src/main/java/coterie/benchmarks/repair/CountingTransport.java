@@ -30,13 +30,12 @@ final class CountingTransport {
         this.network = new Network(time, DELAY_NANOS);
     }
 
-    /** Forgets what it has counted. */
     void reset() {
         messages.clear();
         bytes.clear();
     }
 
-    /** Encodes a message now, and decodes it where it arrives. */
+    /** Encodes and counts a message, and decodes it on delivery. */
     void send(Message message, Consumer<Message> receiver) {
         byte[] payload = Frames.encode(message);
         if (!(message instanceof Gossip)) {
@@ -61,7 +60,8 @@ final class CountingTransport {
                     WriteRequest.ReplicateDelta _,
                     PeerReply.Stored _ ->
                     RepairMessageKind.OBJECTS;
-            default -> throw new IllegalStateException("no part of an exchange: " + message);
+            default ->
+                    throw new IllegalStateException("unexpected message during repair: " + message);
         };
     }
 

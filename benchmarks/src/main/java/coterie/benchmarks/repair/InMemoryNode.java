@@ -30,7 +30,7 @@ final class InMemoryNode {
     private final Node node;
 
     /**
-     * @param send takes what the node says to others, and to whom
+     * @param send receives the destination and content of each message to another node
      */
     InMemoryNode(
             NodeId id,
@@ -81,7 +81,7 @@ final class InMemoryNode {
                 defaults.backgroundBytesPerSecond());
     }
 
-    /** Stores what another replica might have brought. */
+    /** Stores a version as if another replica had sent it. */
     void store(KeyVersion version, UpdateListener listener) {
         Merge merge =
                 new Merge(

@@ -16,20 +16,22 @@ import java.util.Locale;
 /**
  * One version of a key with a single writer. Each version supersedes the previous one.
  *
- * @param version from 1
+ * @param version the version number, starting at 1
  */
 record KeyVersion(Key key, Siblings siblings, int version) {
 
     private static final long INCARNATION = 0x5EED_0F_AC70125L;
     private static final long WRITTEN_AT_MILLIS = 1_795_000_000_000L;
 
-    /** How far apart the versions of the keys are counted, so that no two share a dot. */
+    /**
+     * The gap between the dot counters of a key's versions, so that no two keys share a counter.
+     */
     private static final long COUNTER_STRIDE = 1L << 32;
 
     /**
-     * A version of the key of a number.
+     * Creates a version of the key with this index.
      *
-     * @param valueBytes length of its value
+     * @param valueBytes the length of its value
      */
     static KeyVersion of(int keyIndex, int version, int valueBytes) {
         Actor actor = new Actor(INCARNATION, keyIndex + 1L);
@@ -43,7 +45,7 @@ record KeyVersion(Key key, Siblings siblings, int version) {
         return new KeyVersion(Key.of("bench", name), siblings, version);
     }
 
-    /** How long its record is, as it is stored. */
+    /** Returns the size of the stored record. */
     long storedBytes() {
         Output out = new Output();
         RecordCodec.encode(out, new StoredRecord(siblings, TwoReplicas.REPLICA_COUNT, null, true));

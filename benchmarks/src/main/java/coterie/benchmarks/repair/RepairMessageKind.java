@@ -2,10 +2,10 @@ package coterie.benchmarks.repair;
 
 /** The categories of anti-entropy messages. */
 enum RepairMessageKind {
-    /** Digests of the trees' nodes. */
+    /** The digests of Merkle tree nodes. */
     TREES,
-    /** Which versions of which keys stand under leaves that differ. */
+    /** The lists of keys and versions under the leaves that differ. */
     VERSIONS,
-    /** Whole objects, and their acknowledgement. */
+    /** Complete records, and their acknowledgements. */
     OBJECTS
 }

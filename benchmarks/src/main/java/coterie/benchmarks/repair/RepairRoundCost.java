@@ -26,7 +26,9 @@ record RepairRoundCost(
         long objectBytes,
         long differingBytes) {
 
-    /** What each differing key added to a round without any. */
+    /**
+     * Returns the extra bytes per differing key, compared with a round between identical replicas.
+     */
     double bytesPerDifference(RepairRoundCost baseline) {
         return differingKeys == 0 ? 0 : (double) (bytes - baseline.bytes) / differingKeys;
     }

@@ -49,7 +49,7 @@ public final class RepairTrafficCommand extends BenchmarkCommand {
             description = "Length of each value. Default: ${DEFAULT-VALUE}.")
     private int valueBytes;
 
-    /** Made by the command line. */
+    /** Called by picocli. */
     public RepairTrafficCommand() {}
 
     @Override

@@ -19,8 +19,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * The {@code ./coterie bench upkeep} command, which measures the CPU time that Merkle trees add to
- * a write.
+ * The {@code ./coterie bench upkeep} command, which measures the CPU time that Merkle tree
+ * maintenance ("upkeep") adds to a write.
  */
 @Command(
         name = "upkeep",
@@ -65,7 +65,7 @@ public final class TreeMaintenanceCommand extends BenchmarkCommand {
             description = "The number of runs. Default: ${DEFAULT-VALUE}.")
     private int runCount;
 
-    /** Made by the command line. */
+    /** Called by picocli. */
     public TreeMaintenanceCommand() {}
 
     @Override

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * thread CPU time.
  *
  * <p>The isolated updates hit the instruction cache more often than the shard's writer does. In
- * both cases the trees are larger than the nearer CPU caches.
+ * both cases the trees are larger than the inner CPU caches.
  */
 final class TreeMaintenanceTrial {
     private static final Partitioner PARTITIONER = new Partitioner(TwoReplicas.PARTITIONS);
@@ -65,15 +65,15 @@ final class TreeMaintenanceTrial {
      */
     record CpuCost(double writerNanos, double treeNanos) {
 
-        /** The upkeep over what the writer would have taken without it. */
+        /** Returns the cost of tree maintenance relative to the cost of a write without it. */
         double overhead() {
             return treeNanos / (writerNanos - treeNanos);
         }
     }
 
     /**
-     * @param engine an empty shard, which calls back on any thread
-     * @param threadPrefix with which the names of its threads begin
+     * @param engine an empty shard, which may call back on any thread
+     * @param threadPrefix the prefix of the names of the shard's threads
      */
     TreeMaintenanceTrial(StorageEngine engine, String threadPrefix, int keyCount, int valueBytes) {
         this.engine = engine;
@@ -94,7 +94,7 @@ final class TreeMaintenanceTrial {
         return PARTITIONER;
     }
 
-    /** Gives every key its first value. */
+    /** Writes an initial value to every key. */
     void fill() throws InterruptedException {
         int[] allKeys = new int[keys.length];
         Arrays.setAll(allKeys, i -> i);
@@ -102,8 +102,8 @@ final class TreeMaintenanceTrial {
     }
 
     /**
-     * Overwrites so many keys, drawn evenly, each with the context of what it holds. Of those that
-     * are in progress at a time, none is drawn twice.
+     * Overwrites uniformly random keys, each with its current context. Duplicate keys within a
+     * concurrent batch are skipped.
      */
     CpuCost measure(int writes) throws InterruptedException {
         int[] keyIndexes = random.ints(writes, 0, keys.length).toArray();
@@ -115,7 +115,7 @@ final class TreeMaintenanceTrial {
                 (double) writerNanos / completedWrites, (double) treeNanos / completedWrites);
     }
 
-    /** Of the thread that writes the log, and of the one that brings it into LMDB. */
+    /** Returns the CPU time of the threads that write the commit log and flush to LMDB. */
     private long writerNanos() {
         return Arrays.stream(threads.getThreadInfo(threads.getAllThreadIds()))
                 .filter(Objects::nonNull)
@@ -125,7 +125,8 @@ final class TreeMaintenanceTrial {
     }
 
     /**
-     * The upkeep follows upon each few writes, while their records are as fresh as to the writer.
+     * Writes the keys in batches, and returns the CPU time of the tree updates. Those run after
+     * each batch, while the records are still in the CPU cache, as they are for the shard's writer.
      */
     private long writeAndTimeTreeUpdates(int[] keyIndexes) throws InterruptedException {
         long treeNanos = 0;
@@ -142,7 +143,7 @@ final class TreeMaintenanceTrial {
             completions.acquire(batch.length);
             UpdateOutcome failed = failure.get();
             if (failed != null) {
-                throw new IllegalStateException("not stored: " + failed);
+                throw new IllegalStateException("the write failed: " + failed);
             }
             treeNanos += timeTreeUpdates(changes);
             completedWrites += batch.length;

@@ -18,15 +18,14 @@ import java.util.function.BooleanSupplier;
  */
 final class TwoReplicas {
 
-    /** Each key is held by both. */
+    /** Both nodes store every key. */
     static final int REPLICA_COUNT = 2;
 
     static final int PARTITIONS = 64;
 
-    /** Updates that are stored at a time. */
     private static final int MAX_PENDING_UPDATES = 512;
 
-    /** After which something is wrong. */
+    /** The virtual time after which a wait is considered stuck. */
     private static final long TIMEOUT_NANOS = 3_600_000_000_000L;
 
     private static final List<NodeId> IDS = List.of(new NodeId("n1"), new NodeId("n2"));
@@ -41,9 +40,9 @@ final class TwoReplicas {
     private int lastRound;
 
     /**
-     * Two empty ones.
+     * Starts two empty replicas.
      *
-     * @param valueBytes length of every value that they will hold
+     * @param valueBytes the length of every value that they will store
      */
     TwoReplicas(int valueBytes) {
         this.valueBytes = valueBytes;
@@ -76,7 +75,7 @@ final class TwoReplicas {
                                 .onMessage(from, received));
     }
 
-    /** Gives both the same first version of keys, up to so many. */
+    /** Adds the same new keys to both replicas, until they have {@code keyCount} keys. */
     void fill(int keyCount) {
         for (; keys < keyCount; keys++) {
             KeyVersion version = KeyVersion.of(keys, 1, valueBytes);
@@ -86,10 +85,10 @@ final class TwoReplicas {
     }
 
     /**
-     * Gives one of them a newer version of so many keys, which are spread evenly: the first of one
-     * key, the second of the next, so that both have something to bring.
+     * Writes a newer version of evenly spaced keys to only one replica each. It alternates between
+     * the replicas, so that repair must send data in both directions.
      *
-     * @return the bytes of these versions' records
+     * @return the total size of the new records, in bytes
      */
     private long diverge(int count) {
         newestVersion++;
@@ -112,7 +111,7 @@ final class TwoReplicas {
                     @Override
                     public void onCompleted(UpdateOutcome outcome) {
                         if (!(outcome instanceof UpdateOutcome.Durable)) {
-                            throw new IllegalStateException("not stored: " + outcome);
+                            throw new IllegalStateException("the write failed: " + outcome);
                         }
                         pendingUpdates--;
                     }
@@ -122,7 +121,10 @@ final class TwoReplicas {
         }
     }
 
-    /** Makes them differ in so many keys, and counts what it takes the first to mend that. */
+    /**
+     * Makes the replicas differ in this many keys, and counts the traffic of a repair round that
+     * the first replica starts.
+     */
     RepairRoundCost measureRepairRound(int differing) {
         long differingBytes = diverge(differing);
         transport.reset();
@@ -156,7 +158,7 @@ final class TwoReplicas {
         long deadline = time.nanos() + TIMEOUT_NANOS;
         while (!condition.getAsBoolean()) {
             if (time.nanos() > deadline || !time.step()) {
-                throw new IllegalStateException("the replicas do not come to rest");
+                throw new IllegalStateException("the replicas stalled or timed out");
             }
         }
     }

@@ -66,7 +66,7 @@ public final class ReportCommand extends BenchmarkCommand {
 
     @Mixin private final LauncherOption launcher = new LauncherOption();
 
-    /** Made by the command line. */
+    /** Called by picocli. */
     public ReportCommand() {}
 
     @Override

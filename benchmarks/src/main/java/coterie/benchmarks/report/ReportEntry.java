@@ -9,7 +9,7 @@ import java.util.List;
  *
  * @param name the base name of its files
  * @param title the heading above its charts
- * @param description the question that it answers, as a sentence
+ * @param description what it measures, for the index page
  * @param arguments the arguments of {@code ./coterie}, without the output location
  * @param estimatedDuration its expected duration, if none has been measured yet
  */
@@ -25,35 +25,36 @@ record ReportEntry(
     }
 
     /**
-     * All of them, in the order in which they are measured.
+     * Returns all benchmarks, in the order in which they run.
      *
-     * @param isShort measures less of each, and roughly
+     * @param isShort whether to take shorter, less precise measurements
      */
     static List<ReportEntry> all(boolean isShort) {
         return List.of(
                 subcommandEntry(
                         "prices",
-                        "The price list",
-                        "What each choice of N, R and W costs, on a quiet cluster and on others.",
+                        "Request costs",
+                        "The cost of each choice of N, R and W, with and without faults.",
                         isShort ? 5 : 30,
                         isShort),
                 subcommandEntry(
                         "staleness",
                         "Stale reads",
-                        "How stale reads are where W+R is not above N, beside what PBS predicts.",
+                        "Stale reads when W+R is at most N, compared with the"
+                                + " Probabilistically Bounded Staleness (PBS) model.",
                         isShort ? 3 : 15,
                         isShort),
                 subcommandEntry(
                         "parts",
-                        "Parts",
-                        "What a node's parts cost, and what they allocate.",
+                        "Components",
+                        "The time and allocations per operation of a node's components.",
                         isShort ? 4 : 15,
                         isShort),
                 subcommandEntry(
                         "outside",
-                        "The whole system from outside",
-                        "What clients get over HTTP: mixes, sizes, many keys, rates up to saturation and"
-                                + " beyond, a dead node, and recovery.",
+                        "End-to-end performance",
+                        "Performance over HTTP by request mix, value size, key count and rate,"
+                                + " and during overload, node failure and recovery.",
                         isShort ? 12 : 55,
                         isShort),
                 subcommandEntry(
@@ -65,20 +66,20 @@ record ReportEntry(
                 loadTestEntry(
                         "load-reads",
                         "Reads and the bare server",
-                        "What share of a bare HTTP server's reads R = 1 and R = 2 reach, at a node that holds"
-                                + " the key.",
+                        "Read throughput at R = 1 and R = 2, relative to a bare HTTP server."
+                                + " Each request goes to a replica of its key.",
                         isShort,
                         "--mix=C --bare --owner-only --compare r=1 r=2"),
                 loadTestEntry(
                         "load-mixed",
-                        "R and W against each other",
-                        "How R and W trade against each other where half of the requests are writes.",
+                        "Read and write quorums",
+                        "The trade-off between R and W with 50% writes.",
                         isShort,
                         "--mix=A --owner-only --compare r=2,w=2 r=1,w=1 r=1,w=3 r=3,w=1"),
                 loadTestEntry(
                         "load-writes",
                         "Only writes",
-                        "What waiting for more replicas costs a write, every one of them synced.",
+                        "The cost of synced writes at W = 1, 2 and 3.",
                         isShort,
                         "--mix=W --bucket=w --distribution=uniform --owner-only"
                                 + " --compare w=1 w=2 w=3"));
@@ -93,7 +94,9 @@ record ReportEntry(
         return new ReportEntry(name, title, description, arguments, Duration.ofMinutes(minutes));
     }
 
-    /** A comparison of {@code ./coterie bench} itself, at a cluster of its own. */
+    /**
+     * Returns an entry that runs the load test of {@code ./coterie bench} on its own dev cluster.
+     */
     private static ReportEntry loadTestEntry(
             String name, String title, String description, boolean isShort, String options) {
         List<String> arguments = new ArrayList<>(List.of("bench", "--dev", "--name=" + name));
@@ -106,10 +109,10 @@ record ReportEntry(
                 name, title, description, arguments, Duration.ofMinutes(isShort ? 1 : 4));
     }
 
-    /** What follows {@code ./coterie} if its files are to be in a directory. */
+    /** Returns the arguments of {@code ./coterie}, including the output directory. */
     List<String> command(String output) {
         List<String> command = new ArrayList<>(arguments);
-        int compareIndex = command.indexOf("--compare"); // takes all words that follow it
+        int compareIndex = command.indexOf("--compare"); // --compare consumes all later arguments
         command.add(compareIndex < 0 ? command.size() : compareIndex, "--output=" + output);
         return command;
     }

@@ -24,7 +24,7 @@ final class ReportIndex {
         this.entries = List.copyOf(entries);
     }
 
-    /** Writes it again from what the chapters' files say. */
+    /** Regenerates the page from the benchmarks' result files. */
     void write() throws IOException {
         Map<ReportEntry, ResultHeader> headers = new LinkedHashMap<>();
         for (ReportEntry entry : entries) {
@@ -42,16 +42,16 @@ final class ReportIndex {
 
     private void printIntroduction(Map<ReportEntry, ResultHeader> headers, PrintWriter out) {
         boolean hasMethodPage = Files.exists(directory.resolve("../benchmarks.md"));
-        out.println("# What was measured");
+        out.println("# Benchmark results");
         out.println();
         out.println(
-                "Written by `./coterie bench report`. %s describes the method. The page of each part has all of"
+                "Written by `./coterie bench report`. %s describes the method. Each result page has all of"
                                 .formatted(
                                         hasMethodPage
                                                 ? "[Benchmarks](../benchmarks.md)"
                                                 : "docs/benchmarks.md")
                         + " its figures,");
-        out.println("with their spreads. Its command repeats the measurement.");
+        out.println("their spreads, and the command that reproduces them.");
         out.println();
         out.println("- machine: " + distinct(headers, ResultHeader::machine));
         out.println("- commit: " + distinct(headers, ResultHeader::commit));
@@ -61,11 +61,10 @@ final class ReportIndex {
                         .reduce(Duration.ZERO, Duration::plus);
         out.println("- took: " + formatDuration(totalDuration) + " in all");
         if (headers.values().stream().anyMatch(ResultHeader::isShort)) {
-            out.println("- parts measured with `--short` are rough");
+            out.println("- results measured with `--short` are approximate");
         }
         if (headers.values().stream().anyMatch(header -> header.commit().endsWith("-dirty"))) {
-            out.println(
-                    "- where the commit ends in `-dirty`, the sources were not those of any commit");
+            out.println("- `-dirty` means that the sources had uncommitted changes");
         }
     }
 
@@ -105,7 +104,7 @@ final class ReportIndex {
         header.charts().forEach(chart -> out.printf("%n%s%n", chart));
     }
 
-    /** As 1 h 2 min, 3 min 4 s, 5 s. */
+    /** Formats a duration like "1 h 2 min", "3 min 4 s" or "5 s". */
     static String formatDuration(Duration duration) {
         if (duration.toHours() > 0) {
             return duration.toHours() + " h " + duration.toMinutesPart() + " min";

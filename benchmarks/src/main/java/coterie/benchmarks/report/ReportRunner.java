@@ -22,7 +22,7 @@ final class ReportRunner {
         /**
          * Returns the exit status.
          *
-         * @param arguments that follow {@code ./coterie}
+         * @param arguments the arguments of {@code ./coterie}
          */
         int run(List<String> arguments) throws IOException, InterruptedException;
     }
@@ -34,9 +34,10 @@ final class ReportRunner {
     private final PrintWriter progress;
 
     /**
-     * @param directory for what is written, and where it is looked for
-     * @param commit of the sources; of one that ends in {@code -dirty} nothing counts as measured
-     * @param nanoTime the clock that says how long a chapter took
+     * @param directory the directory of the result files
+     * @param commit the commit of the sources; if it ends in {@code -dirty}, no existing results
+     *     are reused
+     * @param nanoTime the clock that times each benchmark
      */
     ReportRunner(
             Path directory,
@@ -51,7 +52,7 @@ final class ReportRunner {
         this.progress = progress;
     }
 
-    /** Those of the chapters that are not measured yet. */
+    /** Returns the entries that have no reusable results. */
     List<ReportEntry> entriesWithoutResults(List<ReportEntry> entries) throws IOException {
         List<ReportEntry> missing = new ArrayList<>();
         for (ReportEntry entry : entries) {
@@ -66,7 +67,7 @@ final class ReportRunner {
         return !commit.endsWith("-dirty") && hasCurrentResults(entry);
     }
 
-    /** Whether its file names this commit and its command. */
+    /** Whether the entry's result file names the current commit and the same command. */
     private boolean hasCurrentResults(ReportEntry entry) throws IOException {
         return ResultHeader.read(directory, entry)
                 .filter(header -> header.commit().equals(commit))
@@ -74,7 +75,7 @@ final class ReportRunner {
                 .isPresent();
     }
 
-    /** Says what would be measured, in which order, and how long that takes. */
+    /** Prints the benchmarks in order, with their estimated durations. */
     void printPlan(List<ReportEntry> entries) throws IOException {
         progress.printf(
                 Locale.ROOT,
@@ -94,10 +95,10 @@ final class ReportRunner {
     }
 
     /**
-     * Measures them and writes the page of contents after each.
+     * Runs the benchmarks, and rewrites the index page after each.
      *
-     * @param allEntries of the page
-     * @return the names of those that failed
+     * @param allEntries all entries of the index page
+     * @return the names of the benchmarks that failed
      */
     List<String> measure(List<ReportEntry> entries, List<ReportEntry> allEntries)
             throws IOException, InterruptedException {
@@ -117,7 +118,7 @@ final class ReportRunner {
             long start = nanoTime.getAsLong();
             int status = launcher.run(entry.command(directory.toString()));
             Duration elapsed = Duration.ofNanos(nanoTime.getAsLong() - start);
-            // It may have written nothing, or the sources may have moved on meanwhile.
+            // The benchmark may have written nothing, or the commit may have changed while it ran.
             boolean succeeded = status == 0 && hasCurrentResults(entry);
             if (!succeeded) {
                 failed.add(entry.name());
@@ -129,7 +130,7 @@ final class ReportRunner {
                     succeeded
                             ? "done"
                             : status == 0
-                                    ? "FAILED (nothing of this commit)"
+                                    ? "FAILED (no results for this commit)"
                                     : "FAILED (exit status " + status + ")",
                     ReportIndex.formatDuration(elapsed),
                     ReportIndex.formatDuration(
@@ -147,7 +148,9 @@ final class ReportRunner {
         return sum;
     }
 
-    /** What the same command took the last time, if that is known. */
+    /**
+     * Returns the last duration of the same command, or the entry's estimate if that is unknown.
+     */
     private Duration estimateDuration(ReportEntry entry) throws IOException {
         return ResultHeader.read(directory, entry)
                 .filter(header -> header.command().equals(shellCommand(entry)))

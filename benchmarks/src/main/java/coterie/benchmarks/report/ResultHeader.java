@@ -37,7 +37,8 @@ record ResultHeader(
     }
 
     /**
-     * Reads a chapter's file; empty where there is none, or none that names its commit and command.
+     * Reads an entry's result file. Returns empty if the file is missing, or lacks its commit or
+     * command.
      */
     static Optional<ResultHeader> read(Path directory, ReportEntry entry) throws IOException {
         Path file = directory.resolve(entry.name() + ".md");
@@ -62,7 +63,7 @@ record ResultHeader(
                         command,
                         commit,
                         fields.getOrDefault("date", "unknown"),
-                        // What the load was in the end is of this benchmark, not of the machine.
+                        // The load average describes this run, not the machine.
                         fields.getOrDefault("machine", "unknown")
                                 .replaceFirst(", load average.*", ""),
                         parseDuration(fields.getOrDefault("took", "")),
@@ -75,7 +76,6 @@ record ResultHeader(
                 : Duration.ZERO;
     }
 
-    /** Whether less was measured than could be. */
     boolean isShort() {
         return command.contains(" --short");
     }

@@ -16,8 +16,9 @@ public final class GitCommit {
     private GitCommit() {}
 
     /**
-     * Its abbreviated id, with {@code -dirty} where anything but the documentation has been changed
-     * since (which holds what benchmarks wrote); {@code unknown} outside of git.
+     * Returns the abbreviated commit id, or {@code unknown} outside a git repository. It ends in
+     * {@code -dirty} if tracked files have changed. Changes to the documentation are ignored,
+     * because benchmarks write their results there.
      */
     public static String current() throws InterruptedException {
         Path codeLocation =
@@ -31,7 +32,7 @@ public final class GitCommit {
         return dir == null ? UNKNOWN : at(dir);
     }
 
-    /** That of the work tree which the directory is in. */
+    /** Returns the commit of the work tree that contains the directory. */
     static String at(Path dir) throws InterruptedException {
         try {
             GitResult id = git(dir, "rev-parse", "--short=12", "HEAD");
@@ -62,7 +63,7 @@ public final class GitCommit {
                 new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
         if (!git.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             git.destroyForcibly();
-            throw new IOException("git does not answer");
+            throw new IOException("git timed out");
         }
         return new GitResult(git.exitValue(), text);
     }

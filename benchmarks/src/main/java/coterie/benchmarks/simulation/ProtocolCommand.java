@@ -66,7 +66,7 @@ public final class ProtocolCommand implements Subcommand {
     @Option(names = "--list", description = "List all protocols and their scenarios.")
     private boolean isListing;
 
-    /** Made by the command line. */
+    /** Called by picocli. */
     public ProtocolCommand() {}
 
     @Override
@@ -139,7 +139,7 @@ public final class ProtocolCommand implements Subcommand {
         return new ObjectMapper().valueToTree(chart.trace()).toPrettyString() + "\n";
     }
 
-    /** By protocol and scenario. */
+    /** Returns all demos, keyed by protocol and then by scenario. */
     static Map<String, Map<String, ProtocolDemo>> demos() {
         List<ProtocolDemo> demos = new ArrayList<>(ProtocolDemo.all());
         for (CommitDemo.Protocol protocol : CommitDemo.Protocol.values()) {

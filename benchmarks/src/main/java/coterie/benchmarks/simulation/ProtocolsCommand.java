@@ -54,7 +54,7 @@ public final class ProtocolsCommand implements Callable<Integer> {
                             + " instead of the tables.")
     private @Nullable Path page;
 
-    /** Made by the command line. */
+    /** Called by picocli. */
     public ProtocolsCommand() {}
 
     @Override
@@ -143,7 +143,8 @@ public final class ProtocolsCommand implements Callable<Integer> {
                                 .mapToDouble(seed -> costsForSeed.apply(seed).failoverMillis())
                                 .sorted()
                                 .toArray();
-                // Where only messages take time, or only syncs, the latency counts them.
+                // If only messages (or only syncs) take time, 1 ms each, the latency equals their
+                // number on the critical path.
                 double roundTrips =
                         new LogCosts(protocol, voters, 1, 0, 1).costPerDecision(1).millis() / 2;
                 double syncsInARow =

@@ -110,7 +110,7 @@ public final class SimulateCommand implements Subcommand {
                     "What happens after the votes: ${COMPLETION-CANDIDATES}. Default: healthy.")
     private CommitDemo.@Nullable CoordinatorFailure coordinatorFailure;
 
-    /** Made by the command line. */
+    /** Called by picocli. */
     public SimulateCommand() {}
 
     @Override
@@ -168,7 +168,10 @@ public final class SimulateCommand implements Subcommand {
         return failedSeeds == 0 ? 0 : 1;
     }
 
-    /** That a classic breaks the rule is what was asked for, so the status is 0 all the same. */
+    /**
+     * Returns 0 even if the protocol blocks or violates atomicity, because showing that is the
+     * purpose of the demo.
+     */
     private int printCommitDemo(CommandLine commandLine, CommitDemo.Protocol commitProtocol) {
         for (OptionSpec option : commandLine.getParseResult().matchedOptions()) {
             if (!List.of("--protocol", "--scenario").contains(option.longestName())) {
@@ -220,7 +223,7 @@ public final class SimulateCommand implements Subcommand {
         out.flush();
     }
 
-    /** The command that makes the same run again. */
+    /** Returns the command that reproduces the run. */
     private String replayCommand(long seed) {
         return String.format(Locale.ROOT, "./coterie simulate --seeds %d..%d", seed, seed)
                 + (shards > 0 ? " --shards " + shards : "")

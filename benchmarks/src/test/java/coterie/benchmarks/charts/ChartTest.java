@@ -25,7 +25,7 @@ class ChartTest {
     private static LineChart lineChart(List<Series> series) {
         return new LineChart(
                 "p99 at <each> rate & more",
-                Axis.linear("requests a second"),
+                Axis.linear("requests per second"),
                 Axis.logarithmic("ms"),
                 series,
                 List.of(new AxisMarker(4, "overload")));
@@ -129,7 +129,7 @@ class ChartTest {
                                 attributes.getNamedItem("class").getNodeValue().equals("fill c0"))
                         .map(attributes ->
                                 Double.valueOf(attributes.getNamedItem("height").getNodeValue()))
-                        .filter(height -> height != 12) // the legend's
+                        .filter(height -> height != 12) // skip the legend's swatch
                         .toList();
 
         assertThat(heights).hasSize(2);
@@ -159,7 +159,7 @@ class ChartTest {
     private static BarChart barChart(List<BarSeries> bars) {
         return new BarChart(
                 "throughput",
-                "operations a second",
+                "operations per second",
                 "N,R,W",
                 List.of("3,1,1", "3,2,2\nW+R>N"),
                 bars);

@@ -20,7 +20,7 @@ import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
-/** Runs one case of each part that touches disks or sockets, so that none rots. */
+/** Briefly runs each JMH benchmark that uses disks or sockets, to detect when one breaks. */
 @Tag("ci")
 class ComponentsCommandTest {
     private final StringWriter out = new StringWriter();

@@ -94,10 +94,10 @@ class EndToEndCommandTest {
     @Test
     void aClusterThatDoesNotStartIsReported() {
         assertThat(command.run("--launcher=false", "--tiny", "--only=sizes")).isEqualTo(1);
-        assertThat(command.err()).contains("node n1 has ended with status 1");
+        assertThat(command.err()).contains("node n1 exited with status 1");
     }
 
-    /** Commas within quotes are none. */
+    /** Commas inside quotes do not separate fields. */
     private static int countFields(String line) {
         return line.replaceAll("\"[^\"]*\"", "").split(",", -1).length;
     }

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * 4,096 clients send three times the peak load to three nodes with heaps of 256 MiB. Memory is
- * checked, and throughput is reported.
+ * Checks that memory stays bounded while 4,096 clients send three times the peak load to three
+ * nodes with heaps of 256 MiB. Throughput is only reported.
  */
 @Tag("long")
 @Tag("load")
@@ -56,7 +56,7 @@ class OverloadMemoryTest {
                                     Testbed.VALUE_BYTES,
                                     testbed.closedLoop("peak", Mix.A, 2, 2))
                             .preload();
-            // Warm nodes bear three times the peak of cold ones, which would be no overload.
+            // Warm up first: three times the peak rate of cold nodes would not overload warm ones.
             testbed.warmUp(load);
             double peak = testbed.measureInterleaved(List.of(load)).getFirst().perSecond();
             long nodePid = cluster.allNodes().cpuTime().pids().getFirst();
@@ -70,7 +70,7 @@ class OverloadMemoryTest {
             }
             Variant manyClients =
                     new Variant(
-                            "crowd",
+                            "overload",
                             Mix.A,
                             testbed.distribution(),
                             4_096,
@@ -107,7 +107,8 @@ class OverloadMemoryTest {
                     .anyMatch(stats -> stats.failed() > 0)
                     .allMatch(stats -> stats.succeeded() > 0);
             assertThat(heapSizes).allMatch(heap -> heap < 160);
-            // Records that wait for LMDB come and go, so the least of each half is compared.
+            // Heap usage varies with the memtable's size, so compare the minimum of each half of
+            // the samples.
             assertThat(Collections.min(heapSizes.subList(SAMPLES / 2, SAMPLES)))
                     .isLessThan(Collections.min(heapSizes.subList(0, SAMPLES / 2)) + 16);
         }

@@ -59,7 +59,7 @@ final class TestbedTest {
             int _ = node.destroyForcibly().waitFor();
             assertThatThrownBy(() -> testbed.measureInterleaved(List.of(load)))
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining("a node has ended while 'reads' was measured");
+                    .hasMessageContaining("a node exited while 'reads' was measured");
         } finally {
             node.destroyForcibly();
         }

@@ -32,7 +32,7 @@ class GrowthCommandTest {
         List<String> lines = Files.readAllLines(directory.resolve("growth.csv"));
         assertThat(lines).hasSize(1 + 2 * GrowthRequest.values().length);
         assertThat(quorumReadMetric(lines, "siblings,1", "bytes_read")).isEqualTo(100);
-        // An object document: as many values, in base64, with what is said of each.
+        // The response is a JSON document with three Base64 values and their metadata.
         double bytesWithThreeSiblings = quorumReadMetric(lines, "siblings,3", "bytes_read");
         assertThat(bytesWithThreeSiblings).isBetween(3 * 133.0, 3 * 133 + 600.0);
         assertThat(quorumReadMetric(lines, "siblings,3", "failures")).isZero();
@@ -49,16 +49,17 @@ class GrowthCommandTest {
         assertThat(command.run("--only=partitions", "--values=63")).isEqualTo(2);
         assertThat(command.run("--only=siblings", "--values=101")).isEqualTo(2);
         assertThat(command.run("--runs=0")).isEqualTo(2);
-        assertThat(command.err()).contains("'weather'", "2 nodes: 3 to", "101 siblings", "--runs");
+        assertThat(command.err())
+                .contains("'weather'", "2 nodes: must be from 3 to", "101 siblings", "--runs");
     }
 
     @Test
     void aClusterThatDoesNotStartIsReported() {
         assertThat(command.run("--launcher=false", "--only=bytes", "--values=1")).isEqualTo(1);
-        assertThat(command.err()).contains("the cluster has ended");
+        assertThat(command.err()).contains("the cluster process exited");
     }
 
-    /** Of the reads from a quorum. */
+    /** Returns a column of the CSV row for reads with R = 2. */
     private static double quorumReadMetric(List<String> lines, String rowPrefix, String column) {
         int index = List.of(lines.getFirst().split(",", -1)).indexOf(column);
         String line =

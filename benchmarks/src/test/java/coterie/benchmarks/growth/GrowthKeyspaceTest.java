@@ -69,8 +69,9 @@ class GrowthKeyspaceTest {
             for (int i = 0; i < 100; i++) {
                 ClientOperation write = next(client);
                 boolean isFirstWrite = clientKeys.add(write.key());
-                assertThat(write.context()).isEqualTo(isFirstWrite ? null : "of " + write.key());
-                client.onResponse(write, writeResponse("of " + write.key()));
+                assertThat(write.context())
+                        .isEqualTo(isFirstWrite ? null : "context-" + write.key());
+                client.onResponse(write, writeResponse("context-" + write.key()));
             }
             clientKeys.forEach(key -> assertThat(allKeys.add(key)).isTrue());
         }

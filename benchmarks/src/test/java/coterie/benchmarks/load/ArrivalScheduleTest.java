@@ -91,7 +91,7 @@ class ArrivalScheduleTest {
         return new ArrivalSchedule.FixedRate(START, RateProfile.constant(perSecond));
     }
 
-    /** 2 a second for a second, then 4. */
+    /** Two requests per second for one second, and then four per second. */
     private static ArrivalSchedule stepped(Duration maxDelay) {
         RateProfile.Step first = new RateProfile.Step(Duration.ofSeconds(1), 2);
         RateProfile.Step second = new RateProfile.Step(Duration.ofSeconds(1), 4);

@@ -3,12 +3,11 @@ package coterie.benchmarks.load;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Runs Coterie's commands as {@code ./coterie} would, but for the build. */
+/** Runs Coterie from the test class path, like {@code ./coterie} but without building it first. */
 public final class ClassPathLauncher {
 
     private ClassPathLauncher() {}
 
-    /** The words of its command line. */
     public static List<String> command() {
         List<String> command = new ArrayList<>();
         command.add(ProcessHandle.current().info().command().orElseThrow());

@@ -21,14 +21,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * Two nodes that speak as much of the HTTP API as the benchmark asks for, over one map. Partitions
- * belong to the nodes by turns. It can fail in chosen ways.
+ * Two fake nodes that share one map, and implement the part of the HTTP API that the load generator
+ * uses. They own alternate partitions. Tests can inject faults.
  */
 public final class FakeCluster implements AutoCloseable {
     static final int PARTITIONS = 4;
     private static final int NODES = 2;
 
-    /** How it treats the next request that it gets for a value. */
+    /** A way to fail the next read or write. */
     public enum Fault {
         ERROR_RESPONSE,
         DISCONNECT,
@@ -36,7 +36,7 @@ public final class FakeCluster implements AutoCloseable {
         MALFORMED_RESPONSE
     }
 
-    /** A request for a value that it answered. */
+    /** A read or write that a node served. */
     public record RecordedRequest(int node, String key, String context, String w) {}
 
     private record StoredValue(int version, Buffer value) {}
@@ -49,7 +49,7 @@ public final class FakeCluster implements AutoCloseable {
     private final Queue<RecordedRequest> reads = new ConcurrentLinkedQueue<>();
     private final AtomicInteger versions = new AtomicInteger();
 
-    /** Starts both. */
+    /** Starts both nodes. */
     public FakeCluster() {
         for (int node = 0; node < NODES; node++) {
             int self = node;
@@ -61,7 +61,6 @@ public final class FakeCluster implements AutoCloseable {
         }
     }
 
-    /** Where a node listens. */
     public String url(int node) {
         return "http://127.0.0.1:" + nodes.get(node).actualPort();
     }

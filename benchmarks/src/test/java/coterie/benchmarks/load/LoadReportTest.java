@@ -118,7 +118,7 @@ class LoadReportTest {
         return new RunResult(variant, run, 2, statsWithReads(reads), 7, Double.NaN);
     }
 
-    /** As many reads as are asked for, of 1 µs, 2 µs and so on; the first of them of siblings. */
+    /** Records reads with latencies of 1 µs, 2 µs and so on. The first read returns siblings. */
     private static OperationStats statsWithReads(int reads) {
         OperationStats stats = new OperationStats(true);
         for (int i = 1; i <= reads; i++) {

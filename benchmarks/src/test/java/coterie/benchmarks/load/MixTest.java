@@ -37,8 +37,8 @@ class MixTest {
                         Mix.M, _ -> 3, new ClientContexts(4, 1).shared(), new SplittableRandom(1));
 
         assertThat(client.next()).isEqualTo(ClientOperation.read(3));
-        client.onResponse(ClientOperation.read(3), new ServerResponse(300, 1, "seen", null));
-        assertThat(client.next()).isEqualTo(ClientOperation.write(3, "seen"));
+        client.onResponse(ClientOperation.read(3), new ServerResponse(300, 1, "context", null));
+        assertThat(client.next()).isEqualTo(ClientOperation.write(3, "context"));
         assertThat(client.next()).isEqualTo(ClientOperation.read(3));
     }
 }

@@ -40,7 +40,7 @@ final class NodeThreadsTest {
         try (var _ = threadAfterBurningCpu("shard-0-writer")) {
             NodeThreads earlierThreads = NodeThreads.of(PID);
             try (var _ = threadAfterBurningCpu("shard-1-writer");
-                    var _ = threadAfterBurningCpu("of no node")) {
+                    var _ = threadAfterBurningCpu("unrelated")) {
                 NodeThreads newThreads = NodeThreads.of(PID).startedSince(earlierThreads);
                 CpuTimeReader process = CpuTimeReader.ofThisProcess();
 

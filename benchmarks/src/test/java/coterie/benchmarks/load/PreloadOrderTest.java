@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class PreloadOrderTest {
     private static final int KEYS = 5_000;
 
-    /** The last bits of a hash, for which there is no room. */
+    /** The low bits of a hash, which may not fit in the sort value. */
     private static final int UNORDERED_BITS = 36;
 
     @Test
@@ -37,7 +37,7 @@ class PreloadOrderTest {
                 Long previousHash = lastHashByPartition.put(partition, hash);
                 if (previousHash != null) {
                     assertThat(previousHash >>> UNORDERED_BITS)
-                            .as("of %d", partitions)
+                            .as("with %d partitions", partitions)
                             .isLessThanOrEqualTo(hash >>> UNORDERED_BITS);
                 }
             }

@@ -79,7 +79,7 @@ class RepairCommandTest {
     @Test
     void aClusterThatDoesNotStartIsReported() {
         assertThat(command.run("--launcher=false")).isEqualTo(1);
-        assertThat(command.err()).contains("the cluster has ended");
+        assertThat(command.err()).contains("the cluster process exited");
     }
 
     @Test

@@ -12,7 +12,7 @@ import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
-/** Runs every micro-benchmark for a moment, so that none is found broken when it is needed. */
+/** Briefly runs every micro-benchmark, to detect when one breaks. */
 @Tag("ci")
 class MicroBenchmarksTest {
     private static final int BENCHMARKS_WITH_PARAMETERS = 4 + 3 * 3 + 2 * 2 + 4 * 2 + 2 * 2 + 2;

@@ -13,8 +13,8 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * A rejection or an absent value must never count as another store's success, however its bytes are
- * cut.
+ * Tests the codecs of the other stores. An error or a missing value must never count as a success,
+ * wherever the response is split between reads.
  */
 class ClientCodecsTest {
     private static final PayloadGenerator VALUES =

@@ -7,7 +7,10 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What an exchange costs grows with what differs, and not with what there is. */
+/**
+ * The traffic of anti-entropy repair grows with the number of differing keys, not with the total
+ * number of keys.
+ */
 @Tag("ci")
 class RepairRoundCostTest {
 
@@ -15,15 +18,15 @@ class RepairRoundCostTest {
     private static final int MANY_KEYS = 20_000;
     private static final int VALUE_BYTES = 100;
 
-    /** A request for a root, and the answer with its 16 children. */
+    /** A request for a Merkle tree's root, and the reply with its 16 children. */
     private static final long MAX_ROOT_BYTES = 400;
 
-    /** Three more levels of a tree, both lists of versions, and the object, there and back. */
+    /** The requests and replies for three more tree levels, both version lists, and the record. */
     private static final double MAX_BYTES_PER_DIFFERENCE = 3_000;
 
     /**
-     * What twice as many keys may add for each difference: neighbours under the same leaf, and
-     * whatever chance has it that fewer paths to leaves are shared.
+     * Doubling the keys lengthens each leaf's version list, and the differing keys may happen to
+     * share fewer tree nodes.
      */
     private static final double MAX_EXTRA_BYTES_WHEN_DOUBLED = 250;
 

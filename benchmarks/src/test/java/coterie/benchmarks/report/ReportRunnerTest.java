@@ -35,13 +35,14 @@ class ReportRunnerTest {
         assertThat(indexPage())
                 .contains(
                         "- commit: " + COMMIT + "\n",
-                        "- machine: 2 cores (such)\n",
+                        "- machine: 2 cores (Test CPU)\n",
                         "- took: 3 min 9 s in all")
                 .contains(
-                        "| [Of prices](prices.md) | 2026-11-21T20:00:00Z | "
+                        "| [Benchmark prices](prices.md) | 2026-11-21T20:00:00Z | "
                                 + COMMIT
                                 + " | 1 min 3 s | `./coterie")
-                .contains("## Of growth", "![a chart](growth-cost.svg)", "[CSV](growth.csv)");
+                .contains(
+                        "## Benchmark growth", "![a chart](growth-cost.svg)", "[CSV](growth.csv)");
         assertThat(err.toString()).contains("1 of 3: prices, about 4 min", "growth done");
     }
 
@@ -52,7 +53,7 @@ class ReportRunnerTest {
         assertThat(runner(COMMIT).entriesWithoutResults(entries))
                 .containsExactly(entries.getLast());
         assertThat(runner("abcdef012345").entriesWithoutResults(entries)).isEqualTo(entries);
-        assertThat(indexPage()).contains("| Of growth | not measured | | | |");
+        assertThat(indexPage()).contains("| Benchmark growth | not measured | | | |");
     }
 
     @Test
@@ -61,7 +62,7 @@ class ReportRunnerTest {
         ReportEntry changedEntry =
                 new ReportEntry(
                         "prices",
-                        "Of prices",
+                        "Benchmark prices",
                         "?",
                         List.of("bench", "prices", "--runs=9"),
                         Duration.ZERO);
@@ -77,9 +78,7 @@ class ReportRunnerTest {
 
         assertThat(runner.entriesWithoutResults(entries)).isEqualTo(entries);
         assertThat(indexPage())
-                .contains(
-                        "- commit: " + COMMIT + "-dirty",
-                        "the sources were not those of any commit");
+                .contains("- commit: " + COMMIT + "-dirty", "the sources had uncommitted changes");
     }
 
     @Test
@@ -90,7 +89,8 @@ class ReportRunnerTest {
         List<String> failed = runner(COMMIT, failing).measure(entries, entries);
 
         assertThat(failed).containsExactly("parts");
-        assertThat(indexPage()).contains("| Of parts | not measured |", "[Of growth](growth.md)");
+        assertThat(indexPage())
+                .contains("| Benchmark parts | not measured |", "[Benchmark growth](growth.md)");
         assertThat(err.toString()).contains("parts FAILED (exit status 3)");
     }
 
@@ -99,7 +99,7 @@ class ReportRunnerTest {
         ReportRunner.Launcher atOtherCommit = arguments -> writeResults(arguments, "abcdef012345");
 
         assertThat(runner(COMMIT, atOtherCommit).measure(entries, entries)).hasSize(3);
-        assertThat(err.toString()).contains("prices FAILED (nothing of this commit)");
+        assertThat(err.toString()).contains("prices FAILED (no results for this commit)");
     }
 
     @Test
@@ -127,8 +127,8 @@ class ReportRunnerTest {
     private static ReportEntry entry(String name) {
         return new ReportEntry(
                 name,
-                "Of " + name,
-                "What it costs.",
+                "Benchmark " + name,
+                "A description.",
                 List.of("bench", name),
                 Duration.ofMinutes(4));
     }
@@ -141,7 +141,7 @@ class ReportRunnerTest {
         return new ReportRunner(directory, commit, launcher, () -> 0, new PrintWriter(err));
     }
 
-    /** As a benchmark would. */
+    /** Writes a result file like that of a real benchmark. */
     private int writeResults(List<String> arguments, String commit) throws IOException {
         launched.add(arguments);
         String name = arguments.get(1);
@@ -152,7 +152,7 @@ class ReportRunnerTest {
                 - commit: %s
                 - date: 2026-11-21T20:00:00Z
                 - took: 63 s
-                - machine: 2 cores (such), load average 1.0 in the end
+                - machine: 2 cores (Test CPU), load average 1.0 at the end
 
                 | a | table |
 

@@ -80,7 +80,7 @@ class ProtocolCommandTest {
         }
     }
 
-    /** This is the golden transcript of every scenario, too. */
+    /** The web console's file also serves as the golden transcript of every scenario. */
     @Test
     void consoleTracesMatchGeneratedTraces() throws IOException {
         ObjectMapper json = new ObjectMapper();
@@ -104,7 +104,7 @@ class ProtocolCommandTest {
         }
 
         assertThat(committedFile)
-                .as("-D%s=true writes it", Golden.REWRITE)
+                .as("-D%s=true regenerates the file", Golden.REWRITE)
                 .usingCharset(UTF_8)
                 .hasContent(generated);
     }
@@ -179,7 +179,7 @@ class ProtocolCommandTest {
                     "--output=" + generated);
 
             assertThat(committedFile)
-                    .as("-D%s=true writes it", Golden.REWRITE)
+                    .as("-D%s=true regenerates the file", Golden.REWRITE)
                     .hasSameBinaryContentAs(generated);
         }
     }
@@ -187,7 +187,7 @@ class ProtocolCommandTest {
     @Test
     @Tag("ci")
     void documentedTablesMatchGeneratedTables() throws IOException {
-        Path copy = Files.writeString(directory.resolve("page.md"), "no marks");
+        Path copy = Files.writeString(directory.resolve("page.md"), "a page without markers");
         assertThat(run(2, "bench", "protocols", "--into=" + copy)).contains("lacks the lines");
         Files.writeString(copy, Files.readString(PAGE).replace("| raft | 3 |", "stale"));
 

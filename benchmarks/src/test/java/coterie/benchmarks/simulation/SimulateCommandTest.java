@@ -12,7 +12,10 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
-/** The transcripts in the manual are those that the command prints. */
+/**
+ * Checks the command's usage errors, and that the transcripts in the documentation match its
+ * output.
+ */
 class SimulateCommandTest {
 
     private static final Pattern DOCUMENTED_EXAMPLE =

@@ -77,7 +77,7 @@ public final class CompactCommand implements Subcommand {
     }
 
     private static void compact(String id, ApiClient node) throws InterruptedException {
-        // One that is already running may have copied values that were deleted since.
+        // A compaction that is already running may have copied values that were deleted since.
         if (node.get(PATH).as(CompactionStatus.class).running()) {
             System.err.println(id + ": waiting for an earlier compaction");
             while (node.get(PATH).as(CompactionStatus.class).running()) {

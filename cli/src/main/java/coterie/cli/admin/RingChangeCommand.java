@@ -57,7 +57,6 @@ public abstract class RingChangeCommand implements Subcommand {
         }
     }
 
-    /** What is asked for. */
     abstract ChangeRequest changeRequest();
 
     @Override

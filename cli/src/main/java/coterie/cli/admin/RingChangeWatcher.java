@@ -26,10 +26,10 @@ public final class RingChangeWatcher {
 
     private static final long PAUSE_MILLIS = 500;
 
-    /** How often in a row nobody may answer before the watch is given up. */
+    /** The watch fails after this many consecutive polls without a usable response. */
     private static final int MAX_FAILED_POLLS = 60;
 
-    /** Between two lines, where there is no terminal. */
+    /** The progress between two printed lines, if the output is not a terminal. */
     private static final int PERCENT_STEP = 10;
 
     private final ChangeDocument change;
@@ -44,7 +44,7 @@ public final class RingChangeWatcher {
     private String clusterId = "";
 
     /**
-     * @param plan as it was answered
+     * @param plan the response to the change request
      */
     public RingChangeWatcher(ApiClient api, PlanDocument plan) {
         this.change = plan.changeOrEmpty();
@@ -55,7 +55,7 @@ public final class RingChangeWatcher {
         this.isTerminal = StandardOutput.isTerminal();
     }
 
-    /** The exit status: 0 where it has come to what was wished, 1 where it was undone. */
+    /** Returns the exit status: 0 on success, 1 if the requested change was undone. */
     public int awaitEnd() {
         ClusterDocument cluster = pollStatus();
         for (var progress = watchedChangeProgress(cluster);
@@ -93,7 +93,7 @@ public final class RingChangeWatcher {
         return isSame ? progress : null;
     }
 
-    /** Whether the members are as they were to be. */
+    /** Whether the membership reflects the change. */
     private static boolean isApplied(ChangeDocument change, ClusterDocument cluster) {
         ClusterDocument.Member member = cluster.member(change.member());
         return switch (change.kind()) {
@@ -107,8 +107,8 @@ public final class RingChangeWatcher {
     }
 
     /**
-     * Asks the node that was asked before, and where that is silent, which may be since it has
-     * left, any other.
+     * Tries the node that responded last, and then the other members, since that node may have
+     * left.
      */
     private ClusterDocument pollStatus() {
         String lastError = "no member that responds knows of the change";
@@ -116,8 +116,8 @@ public final class RingChangeWatcher {
             for (ApiClient node : List.copyOf(nodes)) {
                 try {
                     ClusterDocument cluster = node.status();
-                    // To another cluster or a lagging member, the change would appear to have
-                    // ended.
+                    // Ignore the status of another cluster or a lagging member, in which the change
+                    // would wrongly appear to have ended.
                     if ((node.equals(initialNode) || cluster.cluster().equals(clusterId))
                             && cluster.epoch() >= epoch) {
                         updateNodes(node, cluster);

@@ -144,7 +144,7 @@ public final class TokenCommand {
             ApiClient.ApiResponse rotated =
                     api.request("POST", path(name) + "/rotate", Map.of(), null);
             System.out.println(rotated.as(Holder.class).token());
-            // If the new token could not be written, the previous one must stay.
+            // If the new token could not be printed, the previous token must stay valid.
             StandardOutput.requireNoWriteError();
             if (!keepsPrevious) {
                 try {

@@ -9,8 +9,9 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.util.List;
 
 /**
- * Reads admin documents from nodes of any version: unknown fields are ignored, and a missing list
- * is empty. Introspecting records is slow at start-up, so commands on keys do not use this class.
+ * Parses the JSON responses of the admin API from nodes of any version: unknown fields are ignored,
+ * and a missing list is empty. Jackson's introspection of records slows start-up, so commands such
+ * as {@code get} and {@code put} do not use this class.
  */
 public final class AdminDocuments {
 

@@ -43,10 +43,10 @@ public final class ApiClient {
 
     public static final String TIMEOUT_HEADER = "Coterie-Timeout-Ms";
 
-    /** Beyond the longest time that a request may ask for. */
+    /** Exceeds the longest timeout that a request may specify. */
     public static final Duration LONGEST_TIMEOUT = Duration.ofSeconds(70);
 
-    /** For a request without {@link #TIMEOUT_HEADER}, which a node gives up after 5 s. */
+    /** For a request without {@link #TIMEOUT_HEADER}, which times out at the node after 5 s. */
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
     /** Added to {@link #TIMEOUT_HEADER}, so that a healthy node can report its own timeout. */
@@ -62,26 +62,28 @@ public final class ApiClient {
     private volatile boolean isPathPreserved;
 
     /**
-     * @param url of any node, as {@code http://HOST:PORT}
+     * @param url the URL of any node, as {@code http://HOST:PORT}
      */
     public ApiClient(String url) {
         this(builder(url).timeout(LONGEST_TIMEOUT).build());
     }
 
     public ApiClient(Coterie client) {
-        // The JDK's client logs; whoever sets the logging up first should not be one of many
-        // threads.
+        // The JDK's client logs, so initialize logging now, before several threads race to do it.
         LoggerFactory.getILoggerFactory();
         this.client = client;
         OPEN_CLIENTS.add(client);
     }
 
-    /** An exiting JVM waits 300 ms for the selector thread of an open HTTP client. */
+    /**
+     * Closes all clients, because an exiting JVM otherwise waits 300 ms for the selector thread of
+     * an open HTTP client.
+     */
     public static void closeAll() {
         OPEN_CLIENTS.forEach(Coterie::close);
     }
 
-    /** A command tries each node once, and leaves the rest to whoever runs it. */
+    /** A command tries each node once, and leaves further retries to the user. */
     public static Coterie.Builder builder(String... urls) {
         return Coterie.builder(urls)
                 .timeout(DEFAULT_TIMEOUT)
@@ -89,17 +91,17 @@ public final class ApiClient {
                 .probeBeforeWrites();
     }
 
-    /** The same with a header on each request. */
+    /** Returns a client that adds the header to each request. */
     public ApiClient withHeader(String header, String value) {
         return new ApiClient(client.with(header, value));
     }
 
-    /** The same with another timeout for requests that have no {@link #TIMEOUT_HEADER}. */
+    /** Returns a client with another timeout for requests that have no {@link #TIMEOUT_HEADER}. */
     public ApiClient withTimeout(Duration timeout) {
         return new ApiClient(client.withTimeout(timeout));
     }
 
-    /** The same for a member, by its {@code HOST:PORT}. */
+    /** Returns a client with the same settings for the member at {@code HOST:PORT}. */
     public ApiClient forAddress(String address) {
         if (address.isEmpty()) {
             throw new ProblemException("unreachable: a member has not announced its HTTP address");
@@ -108,8 +110,8 @@ public final class ApiClient {
     }
 
     /**
-     * The address of each member that is not given up, by its id; empty where it has never said
-     * one.
+     * Maps the id of each member that is not removed to its HTTP address, which is empty if
+     * unknown.
      */
     public SortedMap<String, String> memberAddresses() {
         SortedMap<String, String> members = new TreeMap<>();
@@ -143,7 +145,7 @@ public final class ApiClient {
      * @param expires the {@code Coterie-Expires} header, or null
      */
     @SuppressWarnings("ArrayRecordComponent")
-    public // compared by nobody
+    public // never compared
     record ApiResponse(
             int status,
             @Nullable String context,
@@ -153,9 +155,9 @@ public final class ApiClient {
             byte[] body) {
 
         /**
-         * This answer, unless it is a problem.
+         * Returns this response.
          *
-         * @throws ProblemException where it is one
+         * @throws ProblemException if it is an error or a redirect
          */
         public ApiResponse requireSuccess() {
             // Nodes never redirect, so a request that a proxy redirects has not reached one.
@@ -175,7 +177,7 @@ public final class ApiClient {
             return AdminDocuments.read(requireSuccess().body(), type);
         }
 
-        /** Whether a node, and not a proxy, says that this very key has no value. */
+        /** Whether a node, and not a proxy, reports that exactly this key has no value. */
         public boolean isNotFoundFor(Key key) {
             if (status != 404) {
                 return false;
@@ -189,7 +191,10 @@ public final class ApiClient {
             return problem.getOrDefault("detail", "").contains("'" + key + "'");
         }
 
-        /** Empty if the body is not JSON. Building a mapper would slow down a single get or put. */
+        /**
+         * Returns an empty map if the body is not JSON. Uses the streaming parser, because creating
+         * a Jackson mapper would slow down a single get or put.
+         */
         private Map<String, String> topLevelFields() {
             Map<String, String> fields = new HashMap<>();
             try (JsonParser parser = new JsonFactory().createParser(body)) {
@@ -205,7 +210,7 @@ public final class ApiClient {
             }
         }
 
-        /** The same, but that there is nothing counts as an answer, too. */
+        /** Like {@link #requireSuccess}, but also accepts 404. */
         public ApiResponse requireSuccessOrNotFound() {
             return status == 404 ? this : requireSuccess();
         }
@@ -214,7 +219,7 @@ public final class ApiClient {
     /**
      * Sends a request.
      *
-     * @throws UnreachableException where no answer comes
+     * @throws UnreachableException if there is no response
      */
     public ApiResponse request(
             String method, String target, Map<String, String> headers, byte @Nullable [] body) {
@@ -222,10 +227,11 @@ public final class ApiClient {
     }
 
     /**
-     * Sends a request, and waits until the answer begins. The rest of it stays with the node until
-     * it is asked for, so that many may be in progress which the memory would not hold together.
+     * Sends a request, and waits for the response headers. The body is read only when the supplier
+     * is called, so that many large responses can be in flight without filling the heap.
      *
-     * @throws UnreachableException where no answer comes; the same where the rest of it does not
+     * @throws UnreachableException if there is no response; the supplier throws it if the body is
+     *     cut off
      */
     public Supplier<ApiResponse> startRequest(
             String method, String target, Map<String, String> headers, byte @Nullable [] body) {
@@ -241,13 +247,13 @@ public final class ApiClient {
                         .open(new Request(method, target, headers, new byte[0]), 3));
     }
 
-    /** Sends a read that may wait at the node for up to 50 s, before and after which it reads. */
+    /** Sends a long poll. The node reads, waits for up to 50 s, and reads again. */
     public ApiResponse longPoll(String target, Map<String, String> headers) {
         return readResponse(
                 open(new Request("GET", target, headers, new byte[0]), 2, Duration.ofSeconds(50)));
     }
 
-    /** The body of a long answer. */
+    /** Streams the body of a large response. */
     public InputStream download(String target) {
         return withTimeout(LONGEST_TIMEOUT).stream("GET", target, Map.of(), new byte[0]);
     }
@@ -263,7 +269,7 @@ public final class ApiClient {
     }
 
     /**
-     * @param steps how many times the node may take the timeout
+     * @param steps the number of steps at the node, each of which may take the full timeout
      */
     private Response open(Request request, int steps) {
         return open(request, steps, Duration.ZERO);
@@ -272,7 +278,8 @@ public final class ApiClient {
     private Response open(Request request, int steps, Duration wait) {
         request.headers().forEach(ApiClient::requireValidHeaderValue);
         String millis = request.headers().getOrDefault(TIMEOUT_HEADER, "");
-        // The node rejects any other value, and names the limits.
+        // A malformed timeout is sent unchanged, so that the node rejects it and reports the valid
+        // range.
         Coterie clientWithTimeout =
                 millis.matches("[0-9]{1,5}")
                         ? client.withTimeout(
@@ -315,8 +322,8 @@ public final class ApiClient {
     }
 
     /**
-     * Fails if a proxy would turn the key into another one. That is tested once, with an absent
-     * key, which the node names in its response.
+     * Fails if a proxy's path normalization would change the key. Probes this once by reading an
+     * absent key, which the node echoes in its 404 response.
      */
     public void requireProxyPreservesKeyPath(String bucket, byte[] key) {
         if (isPathPreserved
@@ -351,7 +358,8 @@ public final class ApiClient {
     }
 
     /**
-     * Check this first, because the first request for strong keys activates them in the cluster.
+     * Whether the cluster uses strong keys. Call this before probing for strong keys, because the
+     * first request for one enables the feature in the cluster.
      */
     public boolean hasStrongKeys() {
         return getJson("/v1/node").at("/strong/inUse").asBoolean();
@@ -363,7 +371,7 @@ public final class ApiClient {
     public void requireRole(Grant.Role role, Collection<String> buckets) {
         ApiResponse response = get("/v1/caller").requireSuccessOrNotFound();
         if (response.status() == 404) {
-            return; // An old node. It still checks each request.
+            return; // An older node lacks this route, but still authorizes each request.
         }
         JsonNode caller = ResponseJson.parse(response.body());
         List<Grant> grants = new ArrayList<>();
@@ -377,7 +385,7 @@ public final class ApiClient {
         }
     }
 
-    /** The bucket's r, raised if necessary so that reads overlap the writes at its w. */
+    /** Returns the bucket's read quorum R, raised if necessary so that R + W exceeds N. */
     public String overlappingReadQuorum(String bucket, Map<String, String> headers) {
         JsonNode properties = bucketProperties(bucket, headers);
         int n = properties.path("n").asInt();
@@ -385,7 +393,8 @@ public final class ApiClient {
         if (quorumSize(properties.path("r"), n) + w > n) {
             return properties.path("r").asText();
         }
-        // Unlike numbers, these are also valid with fewer than n members.
+        // Unlike a number, "quorum" and "all" are also valid when the cluster has fewer than N
+        // members.
         return 2 * w >= n ? "quorum" : "all";
     }
 

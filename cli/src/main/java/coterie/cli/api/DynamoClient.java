@@ -31,7 +31,7 @@ public record DynamoClient(ApiClient api) {
         return JsonNodeFactory.instance.objectNode();
     }
 
-    /** Explains an empty bucket. False also if the node cannot list tables. */
+    /** Used to explain why a bucket looks empty. Also false if the node cannot list tables. */
     public boolean isKnownTable(String name) {
         try {
             return api.hasStrongKeys() && tableNames().contains(name);

@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
  */
 public enum KeySpacePath {
     ORDINARY("/v1/kv/"),
-    /** Of keys with one linearizable value each. */
+    /** Keys with one linearizable value each. */
     STRONG("/v1/strong/");
 
     private final String path;

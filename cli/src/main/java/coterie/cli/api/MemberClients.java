@@ -6,14 +6,17 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /**
- * Connects to a particular member. Behind a tunnel or a load balancer, the address that it
- * announces leads nowhere, or to another node. Thread-safe.
+ * Connects to a particular member. Behind a tunnel or a load balancer, the address that the member
+ * announces may be unreachable, or lead to another node. Thread-safe.
  *
- * @param urlClients one client for each URL of the command
+ * @param urlClients one client for each URL in {@code --url}
  */
 public record MemberClients(ApiClient anyNode, List<ApiClient> urlClients) {
 
-    /** A URL that reaches the same member so often in a row is not balanced across members. */
+    /**
+     * A URL that reaches the same member this many times in a row is assumed not to be
+     * load-balanced.
+     */
     private static final int IDENTITY_CHECKS = 12;
 
     private static final int MAX_CLUSTER_CHECKS = 10;

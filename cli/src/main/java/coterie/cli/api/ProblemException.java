@@ -20,7 +20,7 @@ public final class ProblemException extends RuntimeException {
     private final int status;
     private final transient JsonNode document;
 
-    /** What the command itself has found wrong with what it was given. */
+    /** Reports an error that the command itself has detected. */
     public ProblemException(String message) {
         this(message, 400);
     }
@@ -35,17 +35,19 @@ public final class ProblemException extends RuntimeException {
         this.document = document;
     }
 
-    /** The same, with the line of a file that it is about. */
+    /** Returns a copy whose message names a line of the input file. */
     public ProblemException atLine(long line) {
         return withSuffix(" (line " + line + ")");
     }
 
-    /** The same, with something more to say. */
     public ProblemException withSuffix(String suffix) {
         return new ProblemException(getMessage() + suffix, status, document);
     }
 
-    /** Whether it is what was asked that is wrong, and other requests may fare better. */
+    /**
+     * Whether the request itself is at fault, so that a retry is useless but other requests may
+     * succeed.
+     */
     public boolean isNonRetryable() {
         return status < 500 && status != OVERLOADED;
     }
@@ -57,7 +59,7 @@ public final class ProblemException extends RuntimeException {
 
     /** Whether the DynamoDB API is unavailable until the cluster's upgrade is final. */
     public boolean isUpgradePending() {
-        // A 0.3.0 node says so only in its message.
+        // A node of version 0.3.0 lacks the upgradePending field, so its message is checked too.
         return document.path("upgradePending").asBoolean()
                 || document.path("message").asText().contains("once the upgrade is final");
     }
@@ -70,12 +72,12 @@ public final class ProblemException extends RuntimeException {
         return status < 500;
     }
 
-    /** Whether the node, or a proxy before it, does not have the route. */
+    /** Whether the node, or a proxy in front of it, does not have the route. */
     public boolean isMissingRoute() {
         return status == 404 || status == 405;
     }
 
-    /** A successful response that no node can have sent. */
+    /** Reports a successful response that cannot have come from a Coterie node. */
     public static ProblemException badResponse(String detail, @Nullable Exception cause) {
         ProblemException problem =
                 new ProblemException(

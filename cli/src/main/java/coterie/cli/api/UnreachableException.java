@@ -20,7 +20,10 @@ public final class UnreachableException extends RuntimeException {
                 cause);
     }
 
-    /** The client library does not know the commands' options. */
+    /**
+     * Suggests the relevant command-line options, which the client library's message cannot
+     * mention.
+     */
     private static String advice(String detail) {
         if (detail.contains(FailureText.UNTRUSTED_CA)) {
             return "; give the CA's certificate with --ca or COTERIE_CA";

@@ -23,7 +23,7 @@ public enum ExitStatus {
         return meaning;
     }
 
-    /** Whether a command may end so. */
+    /** Whether the command can exit with this status. */
     public boolean appliesTo(String command) {
         return this != REMOVED_FROM_CLUSTER || command.equals("serve");
     }

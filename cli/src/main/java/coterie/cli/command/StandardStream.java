@@ -18,7 +18,10 @@ public final class StandardStream {
 
     private StandardStream() {}
 
-    /** For a file that is read once, from start to end. */
+    /**
+     * Maps {@code -} to {@code /dev/stdin}. Suitable only for a file that is read once, from start
+     * to end.
+     */
     public static Path resolveForReading(Path file) {
         return file.equals(DASH) ? Path.of("/dev/stdin") : file;
     }
@@ -33,7 +36,10 @@ public final class StandardStream {
         return readable;
     }
 
-    /** A second reader of standard input would silently find it empty. */
+    /**
+     * Fails if several arguments are {@code -}, because the second reader of standard input would
+     * silently find it empty.
+     */
     public static void requireAtMostOneStdinArgument(CommandLine command) {
         long readers =
                 command.getParseResult().matchedArgs().stream()

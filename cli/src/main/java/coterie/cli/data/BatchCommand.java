@@ -86,7 +86,10 @@ public final class BatchCommand implements Subcommand {
         return 0;
     }
 
-    /** Each request stays on its line, so that the node's errors name lines of the file. */
+    /**
+     * Converts the input to a sequence of JSON objects. Each request keeps its line number, so that
+     * the node's error messages refer to the right line of the file.
+     */
     private static byte[] toJsonLines(byte[] json) throws IOException {
         LookaheadReader text = new LookaheadReader(new ByteArrayInputStream(json));
         RecordReader requests =

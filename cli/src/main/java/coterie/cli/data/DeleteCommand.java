@@ -56,7 +56,10 @@ public final class DeleteCommand implements Subcommand {
         return 0;
     }
 
-    /** A delete without a context covers only the values that its coordinator has. */
+    /**
+     * Reads the key and deletes any remaining values, because a delete without a context removes
+     * only the values that its coordinator has.
+     */
     private void deleteRemainingValues(
             ApiClient api, Map<String, String> headers, @Nullable String context) {
         String path = keyParameters.path(KeySpacePath.ORDINARY);
@@ -96,7 +99,7 @@ public final class DeleteCommand implements Subcommand {
                         "coterie: warning: a strong key of this name remains; add --strong");
             }
         } catch (ProblemException | UnreachableException _) {
-            // The requested delete is done.
+            // The delete has succeeded; this check only produces a warning.
         }
     }
 }

@@ -40,7 +40,7 @@ public final class DropCommand implements Subcommand {
 
     private static final String READ_QUORUM_HEADER = "Coterie-R";
 
-    /** A page fails after so many attempts in a row that deleted nothing. */
+    /** A page fails after this many consecutive attempts that deleted nothing. */
     private static final int MAX_ATTEMPTS = 3;
 
     @Spec
@@ -64,7 +64,7 @@ public final class DropCommand implements Subcommand {
     @Parameters(index = "0", paramLabel = "BUCKET", description = "the bucket")
     private String bucket = "";
 
-    /** Excludes the keys that the current cursor has counted. */
+    /** The number of keys deleted so far, excluding those that the current cursor has counted. */
     private long deleted;
 
     private boolean canRetryWithDefaultReadQuorum;
@@ -72,7 +72,8 @@ public final class DropCommand implements Subcommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (prefix != null && prefix.isEmpty()) {
-            // It is more likely an unset shell variable than a wish to delete everything.
+            // An empty prefix is more likely an unset shell variable than a request to delete
+            // everything.
             throw new ParameterException(
                     command.commandLine(), "--prefix is empty; omit it to delete the whole bucket");
         }
@@ -81,7 +82,8 @@ public final class DropCommand implements Subcommand {
         confirm();
         long hints = api.pendingHintCount();
         Map<String, String> headers = quorums.headers();
-        // A single primary may hold a key, after a sloppy write or one with a low W.
+        // Read from all replicas by default: after a sloppy-quorum write or a write with a low W,
+        // only one primary may have the key.
         canRetryWithDefaultReadQuorum = headers.putIfAbsent(READ_QUORUM_HEADER, "all") == null;
         long ordinaryCount = deleteKeys(api, KeySpacePath.ORDINARY, headers);
         canRetryWithDefaultReadQuorum = false;

@@ -133,7 +133,7 @@ public final class KeysCommand implements Subcommand {
             return (space == KeySpacePath.ORDINARY || api.hasStrongKeys())
                     && !api.getJson(pages.firstPageTarget(space)).path("keys").isEmpty();
         } catch (ProblemException | UnreachableException _) {
-            return false; // The requested listing is complete.
+            return false; // The listing has succeeded; this check only produces a warning.
         }
     }
 

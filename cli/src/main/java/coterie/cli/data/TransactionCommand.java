@@ -41,7 +41,7 @@ public final class TransactionCommand implements Subcommand {
 
     private static final int MAX_ATTEMPTS = 3;
 
-    /** As long as a node asks for by Retry-After. */
+    /** Matches the Retry-After header that nodes send. */
     private static final long PAUSE_MILLIS = 1_000;
 
     @Spec
@@ -104,7 +104,7 @@ public final class TransactionCommand implements Subcommand {
                         + transactionId);
     }
 
-    /** A node that is overloaded or fails says nothing of an earlier sending. */
+    /** After a 429 or 5xx response, an earlier attempt may still have taken effect. */
     private static boolean isOutcomeKnown(int status) {
         return status < ProblemCode.OVERLOADED.status();
     }

@@ -31,7 +31,7 @@ public record MetricsScrape(Map<String, Double> samples) {
         return Double.parseDouble(text.replace("Inf", "Infinity"));
     }
 
-    /** The sum of the samples of a name whose labels have a match of the pattern. */
+    /** Sums the samples of a metric whose labels match the regular expression. */
     public double sum(String name, String labels) {
         Predicate<String> matches = Pattern.compile("^" + name + "\\b.*" + labels).asPredicate();
         return samples.entrySet().stream()
@@ -40,7 +40,7 @@ public record MetricsScrape(Map<String, Double> samples) {
                 .sum();
     }
 
-    /** By how much each has grown. */
+    /** Returns the increase of each sample since the earlier scrape. */
     MetricsScrape increaseSince(MetricsScrape before) {
         Map<String, Double> deltas = new HashMap<>(samples);
         deltas.replaceAll((name, value) -> value - before.samples.getOrDefault(name, 0.0));
@@ -48,8 +48,8 @@ public record MetricsScrape(Map<String, Double> samples) {
     }
 
     /**
-     * The bound in seconds within which this share of clients' requests was answered; NaN where
-     * there were none.
+     * Returns the latency in seconds (a histogram bucket's upper bound) within which this fraction
+     * of client requests completed, or NaN if there were none.
      */
     double latencyQuantileSeconds(double fraction) {
         NavigableMap<Double, Double> counts = new TreeMap<>();

@@ -14,7 +14,10 @@ final class RepairForecast {
 
     private RepairForecast() {}
 
-    /** What a member lacks: the hints that wait for it, or the keys that it has yet to copy. */
+    /**
+     * The remaining repair work for a member: hints to be delivered to it, or keys that it has yet
+     * to copy.
+     */
     record Backlog(String member, String unit, long amount) {}
 
     /** The backlogs of the members that have reported, because only those can be repaired. */
@@ -41,7 +44,10 @@ final class RepairForecast {
         return backlogs;
     }
 
-    /** Extrapolates from the fullest member, since keys spread evenly over partitions. */
+    /**
+     * Estimates how many keys the member should have. Keys spread evenly over partitions, so it
+     * extrapolates from the member with the most keys per partition.
+     */
     private static long expectedKeys(
             ClusterDocument cluster, Map<String, NodeDocument> reports, String id) {
         double share = fractionOfKeys(cluster, id);

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicationBacklog {
 
-    /** So many partitions are named; a longer list says less at a glance than its length. */
+    /** Longer lists of partitions are truncated, and their total count is shown. */
     private static final int MAX_LISTED_PARTITIONS = 6;
 
     private final List<HintRow> hints = new ArrayList<>();
@@ -32,7 +32,7 @@ final class ReplicationBacklog {
     private record RepairRow(
             String id, String unverified, Object keys, @Nullable String verified) {}
 
-    /** Takes in a member's response to {@code /v1/node}. */
+    /** Adds a member's response to {@code /v1/node}. */
     void add(String id, NodeDocument node) {
         strongByNode.put(id, node.strong());
         node.hints().forEach(target -> hints.add(new HintRow(id, target)));
@@ -45,7 +45,6 @@ final class ReplicationBacklog {
         repairs.add(new RepairRow(id, partitions(node.unverified()), keys, verified));
     }
 
-    /** Takes in that a member cannot be asked. */
     void addUnresponsive(String id) {
         repairs.add(new RepairRow(id, "no response", "-", "-"));
     }

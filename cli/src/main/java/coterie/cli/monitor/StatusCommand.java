@@ -33,7 +33,10 @@ import picocli.CommandLine.Command;
         mixinStandardHelpOptions = true)
 public final class StatusCommand extends DocumentCommand<ClusterDocument> {
 
-    /** With fewer, one partition more or less changes a member's load by over 12 %. */
+    /**
+     * With fewer partitions per member, a difference of one partition changes a member's load by
+     * over 12%.
+     */
     private static final int MIN_PARTITIONS_PER_MEMBER = 8;
 
     private static final Duration FORECAST_INTERVAL = Duration.ofSeconds(1);
@@ -96,7 +99,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
         }
     }
 
-    /** Asks a second time only if there is something to repair. */
+    /** Polls the members a second time only if there is something to repair. */
     private List<String> forecast(
             ClusterDocument cluster,
             Map<String, ApiClient> nodes,
@@ -112,9 +115,10 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
                 earlier, later, Duration.ofNanos(System.nanoTime() - reportedNanos));
     }
 
-    /** The verdict, then its causes with what to do about each. */
+    /** Returns the overall health, followed by each cause and its remedy. */
     private List<String> healthLines() {
-        // Not read as Safety, whose enum would reject a verdict that only a newer node knows.
+        // Parsed as a JSON tree, because the Safety record's enum would reject a verdict that a
+        // newer version has added.
         JsonNode safety;
         try {
             safety = client().getJson("/v1/cluster/safety");
@@ -133,7 +137,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
         return member.voter() ? "yes" : "no";
     }
 
-    /** What is in progress, and what a change has left to do. */
+    /** Describes the ring change in progress and its remaining work. */
     private static List<String> ringChangeLines(ClusterDocument cluster) {
         List<String> lines = new ArrayList<>();
         if (cluster.change() != null) {
@@ -193,7 +197,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
             try {
                 reports.put(id, node.get("/v1/node").as(NodeDocument.class));
             } catch (UnreachableException | ProblemException _) {
-                // It is shown as silent.
+                // The member is shown with "no response".
             }
         });
         return reports;

@@ -97,7 +97,7 @@ public final class TopCommand implements Subcommand {
     private Map<String, MetricsScrape> scrape(MemberClients clients, Map<String, String> members) {
         Map<String, MetricsScrape> scrapes = new ConcurrentHashMap<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            // A member that fails has no scrape, and its row says so.
+            // A failure is ignored here: the member has no scrape, and is shown as "silent".
             members.forEach((id, address) -> {
                 var _ = threads.submit(() -> scrapes.put(id, scrape(clients, id, address)));
             });
@@ -138,7 +138,10 @@ public final class TopCommand implements Subcommand {
                 .lines();
     }
 
-    /** A member's metrics and their growth. Without a measured interval, its figures are blank. */
+    /**
+     * A member's current metrics and their increase. Without a measured interval, its columns are
+     * empty.
+     */
     record Row(String id, @Nullable MetricsScrape current, MetricsScrape delta, double seconds) {
 
         static Row of(
@@ -150,6 +153,10 @@ public final class TopCommand implements Subcommand {
             return new Row(id, current, delta, delta.sum("process_uptime_seconds", ""));
         }
 
+        /**
+         * "silent" means that the scrape failed, and "back" that the member has just recovered or
+         * restarted.
+         */
         String state() {
             if (current == null || seconds <= 0) {
                 return current == null ? "silent" : "back";

@@ -130,8 +130,8 @@ public final class VerifyCommand implements Subcommand {
     }
 
     /**
-     * Behind a tunnel or a load balancer, a member's own address leads nowhere, or to another
-     * cluster.
+     * Behind a tunnel or a load balancer, a member's own address may be unreachable or lead to
+     * another cluster.
      */
     private static boolean reachesCluster(String clusterId, Coterie urlClient, String address) {
         try {

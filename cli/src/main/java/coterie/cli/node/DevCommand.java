@@ -161,7 +161,10 @@ public final class DevCommand implements Subcommand {
         }
     }
 
-    /** Ends with standard input, which may well be closed from the start; the cluster goes on. */
+    /**
+     * Returns at the end of standard input, which may be closed from the start. The cluster keeps
+     * running.
+     */
     private static void readCommands(LocalCluster cluster, NodeRuntime.ShutdownHook shutdown) {
         try (BufferedReader in =
                 new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {

@@ -55,7 +55,7 @@ final class NodeOptions {
         return sources;
     }
 
-    /** Checked, and with its warnings printed. */
+    /** Loads and validates the configuration, and prints its warnings. */
     Configuration configuration() {
         Configuration configuration = Configuration.from(sources());
         configuration.warnings().forEach(this::warn);

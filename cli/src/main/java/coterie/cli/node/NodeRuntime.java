@@ -61,9 +61,9 @@ public final class NodeRuntime {
     }
 
     /**
-     * What this process gives a node: a core for each event loop, and one for all else that it does
-     * (docs/decisions.md). A broken invariant ends the process, so that nothing acts on a state
-     * gone wrong.
+     * Gives a node one core for each event loop, and reserves one for other work
+     * (docs/decisions.md). A violated invariant halts the process, so that nothing acts on corrupt
+     * state.
      */
     static HostContext hostContext() throws IOException {
         return new HostContext(
@@ -75,7 +75,8 @@ public final class NodeRuntime {
                                     System.Logger.Level.ERROR,
                                     "an invariant was violated; the process exits",
                                     error);
-                    // The other event loops still run, so the wait is short.
+                    // Wait only briefly for the log to be flushed, because the other event loops
+                    // are still running.
                     Logging.whenFlushed(FATAL_FLUSH_TIMEOUT).join();
                     Runtime.getRuntime().halt(ExitStatus.FAILED.code());
                 });
@@ -95,9 +96,7 @@ public final class NodeRuntime {
         private final AtomicInteger status = new AtomicInteger();
         private final CountDownLatch requested = new CountDownLatch(1);
 
-        /**
-         * Runs the ending when a signal comes or the program exits, and then halts with the status.
-         */
+        /** Runs the action on a signal or a normal exit, and then halts with the exit status. */
         ShutdownHook(ShutdownAction action) {
             Runtime.getRuntime()
                     .addShutdownHook(
@@ -116,19 +115,18 @@ public final class NodeRuntime {
                                                     ExitStatus.FAILED.code());
                                         }
                                         Logging.flush();
-                                        // A process that a signal ends would report the signal; one
-                                        // that stopped in order reports 0.
+                                        // Without halt, the exit status would report the signal
+                                        // even after a graceful shutdown.
                                         Runtime.getRuntime().halt(status.get());
                                     },
                                     "stop"));
         }
 
-        /** From now on the process ends with this status. */
         void setStatus(ExitStatus value) {
             status.set(value.code());
         }
 
-        /** Lets {@link #await} return. */
+        /** Requests the shutdown, which makes {@link #await} return. */
         void request() {
             requested.countDown();
         }

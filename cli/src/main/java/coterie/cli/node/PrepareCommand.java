@@ -9,7 +9,10 @@ import java.util.function.ToIntFunction;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The launcher creates the caches. This class has the command's help and its training load. */
+/**
+ * Provides the help text and the training workload of {@code prepare}. The launcher script creates
+ * the JVM's ahead-of-time (AOT) caches.
+ */
 @Command(
         name = "prepare",
         description = {

@@ -174,7 +174,7 @@ public final class ClientOptions {
     private static boolean isUrl(String text) {
         try {
             URI uri = new URI(text);
-            // The URI itself knows no host with a _ in it, as docker compose makes them.
+            // URI.getHost() does not support underscores, which docker compose uses in host names.
             return ("http".equals(uri.getScheme()) || "https".equals(uri.getScheme()))
                     && !uri.toURL().getHost().isEmpty()
                     && uri.toURL().getPort() <= MAX_PORT
@@ -224,14 +224,14 @@ public final class ClientOptions {
             return headers;
         }
 
-        /** The headers of a read that waits for so many replies. */
+        /** Returns the headers of a read, including its R. */
         public Map<String, String> headers(ReadQuorum readQuorum) {
             Map<String, String> headers = headers();
             putIfNotNull(headers, "Coterie-R", readQuorum.r);
             return headers;
         }
 
-        /** The headers of a write that waits for so many acknowledgements. */
+        /** Returns the headers of a write, including its W. */
         public Map<String, String> headers(WriteQuorum writeQuorum) {
             Map<String, String> headers = headers();
             putIfNotNull(headers, "Coterie-W", writeQuorum.w);
@@ -261,7 +261,7 @@ public final class ClientOptions {
         }
     }
 
-    /** The option of the commands that read. */
+    /** The {@code --r} option of commands that read. */
     public static final class ReadQuorum {
 
         @Option(
@@ -272,12 +272,15 @@ public final class ClientOptions {
                                 + " (default: the bucket's r; more if a listing needs it)")
         private @Nullable String r;
 
-        /** How many replies were asked for, or null. */
+        /** The value of {@code --r}, or null. */
         public @Nullable String r() {
             return r;
         }
 
-        /** The R of a command that must find all keys, or null for strong keys. */
+        /**
+         * Returns {@code --r} if it is set. Otherwise returns a read quorum that is large enough to
+         * list all keys, or null for strong keys.
+         */
         public @Nullable String quorumForListing(
                 ApiClient api, KeySpacePath space, String bucket, Timeout timeout) {
             return r != null || space == KeySpacePath.STRONG
@@ -286,7 +289,7 @@ public final class ClientOptions {
         }
     }
 
-    /** The option of the commands that write. */
+    /** The {@code --w} option of commands that write. */
     public static final class WriteQuorum {
 
         @Option(
@@ -322,7 +325,7 @@ public final class ClientOptions {
             return headers;
         }
 
-        /** The only header that also applies to strong keys. */
+        /** Returns only the timeout header, since the other headers do not apply to strong keys. */
         public Map<String, String> timeoutHeaders() {
             return timeout.headers();
         }

@@ -38,7 +38,7 @@ public abstract class DocumentCommand<T> implements Subcommand {
         return 0;
     }
 
-    /** What follows the path. */
+    /** Returns the query string, including its question mark, or an empty string. */
     public String query() {
         return "";
     }
@@ -51,6 +51,6 @@ public abstract class DocumentCommand<T> implements Subcommand {
         return client.memberClients(client());
     }
 
-    /** Prints the document for people. */
+    /** Prints the document as human-readable text. */
     public abstract void print(T document, StandardOutput console);
 }

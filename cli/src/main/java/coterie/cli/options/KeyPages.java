@@ -48,11 +48,7 @@ public final class KeyPages {
         return bucket;
     }
 
-    /**
-     * Hands over each page's keys, in the form in which they stand in documents.
-     *
-     * @param headers of the requests
-     */
+    /** Passes each page of keys to the callback, percent-encoded as in the API's responses. */
     public void forEach(
             ApiClient client,
             KeySpacePath space,
@@ -61,7 +57,7 @@ public final class KeyPages {
         forEach(client, space, headers, null, onPage);
     }
 
-    /** The same behind a key, or from the first where that is null. */
+    /** Lists the keys after {@code startAfter}, or all keys if it is null. */
     public void forEach(
             ApiClient client,
             KeySpacePath space,
@@ -110,7 +106,8 @@ public final class KeyPages {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
                 if (token == JsonToken.START_OBJECT
                         && parser.getParsingContext().getParent().inArray()) {
-                    // JSON has raw line breaks only between tokens.
+                    // Replacing line breaks is safe, because JSON allows unescaped ones only
+                    // between tokens.
                     String entry = new String(EmbeddedValue.readJson(parser, page, false), UTF_8);
                     console.line(entry.replace('\n', ' ').replace('\r', ' '));
                 } else if (token == JsonToken.VALUE_STRING && "next".equals(parser.currentName())) {

@@ -30,12 +30,15 @@ public final class KeyParameters {
         return bucket;
     }
 
-    /** The path of the value. */
+    /** Returns the key's URL path. */
     public String path(KeySpacePath space) {
         return space.path(bucket, key());
     }
 
-    /** The same, after checking that no proxy turns it into the path of another key. */
+    /**
+     * Returns the key's URL path, after checking that no proxy turns it into the path of another
+     * key.
+     */
     public String path(ApiClient api, KeySpacePath space) {
         api.requireProxyPreservesKeyPath(bucket, key());
         return path(space);
@@ -50,7 +53,7 @@ public final class KeyParameters {
         }
     }
 
-    /** A text for a query. */
+    /** Percent-encodes text for use in a URL. */
     public static String percentEncode(String text) {
         return PercentEncoding.encodeForTarget(text.getBytes(StandardCharsets.UTF_8));
     }

@@ -13,7 +13,7 @@ import picocli.CommandLine.Spec;
 /** The {@code --strong} option, which selects strong keys instead of ordinary keys. */
 public final class StrongOptions {
 
-    /** They choose a guarantee, and a strong key has one alone. */
+    /** These options tune consistency, whereas strong keys are always linearizable. */
     private static final Set<String> ORDINARY_ONLY_OPTIONS =
             Set.of("--n", "--r", "--w", "--quorum", "--context", "--session", "--replica");
 

@@ -13,11 +13,7 @@ public final class PlanText {
 
     private PlanText() {}
 
-    /**
-     * A plan in lines.
-     *
-     * @param isDryRun whether each move is named
-     */
+    /** Formats a plan. For a dry run, it also lists each partition that moves. */
     public static List<String> of(PlanDocument plan, boolean isDryRun) {
         List<String> lines = new ArrayList<>();
         String title = (plan.cancelled() ? "undoing: " : "") + describeChange(plan.changeOrEmpty());
@@ -52,7 +48,7 @@ public final class PlanText {
         return lines;
     }
 
-    /** What was asked for, such as {@code replace n2 by n5}. */
+    /** Describes the requested change, such as {@code replace n2 by n5}. */
     public static String describeChange(ChangeDocument change) {
         return String.join(", ", change.byMember().stream().map(PlanText::memberChange).toList());
     }
@@ -66,7 +62,7 @@ public final class PlanText {
         };
     }
 
-    /** A size in the largest unit of which there is at least one. */
+    /** Formats a size in the largest unit that fits, such as {@code 1.5 MiB}. */
     public static String formatBytes(long bytes) {
         String[] units = {"bytes", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
         double size = bytes;

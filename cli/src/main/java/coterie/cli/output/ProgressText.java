@@ -47,7 +47,7 @@ public final class ProgressText {
         return line.append(describeBlockers(change)).toString();
     }
 
-    /** Who holds it up, and what an operator can do. */
+    /** Names the members that block the change, and what an operator can do. */
     private static String describeBlockers(InProgress change) {
         if (change.waitsFor().isEmpty()) {
             return "";
@@ -63,12 +63,12 @@ public final class ProgressText {
                 + ": restart it, or cancel the change with './coterie cancel'";
     }
 
-    /** In the second step all copies are made; what is left is to hand over. */
+    /** In the switch step, copying is complete and only the final handovers remain. */
     private static boolean isInSwitchStep(InProgress change) {
         return change.step().equals("switch");
     }
 
-    /** How much of the copying is done, or -1 where that is not known, or it is over. */
+    /** Returns the progress of copying, or -1 if it is unknown or copying has finished. */
     public static int percent(InProgress change) {
         Progress progress = change.progress();
         if (progress == null || progress.copiesTotal() == 0 || isInSwitchStep(change)) {

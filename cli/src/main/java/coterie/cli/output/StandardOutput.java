@@ -17,7 +17,7 @@ public final class StandardOutput implements AutoCloseable {
     /**
      * Prints the bytes.
      *
-     * @throws ProblemException where what was printed before has not arrived
+     * @throws ProblemException if earlier output could not be written
      */
     public void write(byte[] bytes) {
         try {
@@ -36,7 +36,7 @@ public final class StandardOutput implements AutoCloseable {
         write((text + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Java's own stream keeps its failures to itself until it is asked. */
+    /** Throws if a write has failed, which System.out reports only on request. */
     public static void requireNoWriteError() {
         if (System.out.checkError()) {
             throw new ProblemException(
@@ -45,7 +45,7 @@ public final class StandardOutput implements AutoCloseable {
     }
 
     @SuppressWarnings("SystemConsoleNull")
-    public // since JDK 25 it is null again where there is none
+    public // since JDK 25, System.console() is null without a terminal
     static boolean isTerminal() {
         var console = System.console();
         return console != null && console.isTerminal();

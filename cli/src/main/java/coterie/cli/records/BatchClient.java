@@ -23,12 +23,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the batches of an import or an export. They are only a fast path: the caller repeats alone
- * every request that was not carried out, which also covers nodes without batches. Thread-safe.
+ * Sends the batches of an import or an export. Batches are only a fast path: the caller resends
+ * individually every request that was not executed, which also supports nodes without the batch
+ * API. Thread-safe.
  */
 public final class BatchClient {
 
-    /** A longer result ends the batch, because a single read needs less memory. */
+    /**
+     * A longer result aborts the batch, and the caller falls back to individual reads, which need
+     * less memory.
+     */
     private static final int MAX_RESULT_BYTES = 128 * 1024;
 
     private static final int BUFFER_BYTES = 32 * 1024;
@@ -71,16 +75,16 @@ public final class BatchClient {
         this.client = client;
     }
 
-    /** False once a node or a proxy has shown that it has no batches. */
+    /** False once a response has shown that the node or proxy lacks the batch API. */
     public boolean isAvailable() {
         return isAvailable;
     }
 
     /**
-     * The line of one request.
+     * Encodes one request as a line of JSON.
      *
-     * @param key as documents encode it
-     * @param value what a put stores, or null
+     * @param key percent-encoded as in the API's responses
+     * @param value the value of a put, or null
      */
     public static byte[] encodeRequest(
             String op,
@@ -113,10 +117,10 @@ public final class BatchClient {
     }
 
     /**
-     * Sends reads, and hands over their results in order until the consumer returns false or the
+     * Sends reads, and passes their results to the consumer in order, until it returns false or the
      * response fails.
      *
-     * @return how many results the consumer accepted
+     * @return the number of results that the consumer accepted
      */
     public int read(
             List<byte[]> requests, Map<String, String> headers, Predicate<Result> consumer) {
@@ -131,7 +135,7 @@ public final class BatchClient {
                 lines.awaitEnd();
             }
         } catch (IOException _) {
-            // The single requests report what is wrong, if it lasts.
+            // If the failure persists, the caller's individual requests report it.
         }
         return accepted;
     }
@@ -159,7 +163,7 @@ public final class BatchClient {
         return results;
     }
 
-    /** Returns null if nothing was done. */
+    /** Returns null if no request was executed. */
     private @Nullable Lines open(List<byte[]> requests, Map<String, String> headers)
             throws IOException {
         if (!isAvailable || requests.isEmpty()) {
@@ -237,7 +241,7 @@ public final class BatchClient {
             throw new IOException("a result is incomplete or too long");
         }
 
-        /** A stream that is closed before its end takes the connection with it. */
+        /** Closing the stream before its end would also close the connection. */
         void awaitEnd() throws IOException {
             var _ = in.read(buffer, 0, 1);
         }

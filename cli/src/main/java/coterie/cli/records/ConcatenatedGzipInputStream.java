@@ -9,12 +9,13 @@ import org.apache.commons.compress.compressors.gzip.GzipCompressorInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decompresses all members of a gzip file (RFC 1952), and reports truncation and corruption as a
- * {@link CharConversionException} that names the member.
+ * Decompresses a gzip file that consists of one or more concatenated streams, which RFC 1952 calls
+ * members. Reports truncation and corruption as a {@link CharConversionException} with the member's
+ * number.
  *
  * <p>Files from {@code cat}, {@code pigz} or {@code bgzip} have several members. The JDK's stream
  * stops silently if the next member has not arrived yet, or is corrupt or truncated. Commons
- * Compress rejects padding when it concatenates members, so it gets one at a time.
+ * Compress rejects padding between members, so this class passes it one member at a time.
  */
 public final class ConcatenatedGzipInputStream extends InputStream {
 
@@ -75,11 +76,11 @@ public final class ConcatenatedGzipInputStream extends InputStream {
         try {
             return gzip.read(bytes, start, length);
         } catch (EOFException _) {
-            // The records before the cut are still imported; the next read fails.
+            // The records before the truncation are still imported; the next read fails.
             isTruncated = true;
             return (int) (gzip.getBytesRead() - before);
         } catch (IOException e) {
-            // Only the message tells corruption from a failed read.
+            // Only the exception's message distinguishes corruption from an I/O error.
             String message = String.valueOf(e.getMessage());
             if (!message.contains("data is corrupt")) {
                 throw e;

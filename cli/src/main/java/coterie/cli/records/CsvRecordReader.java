@@ -20,10 +20,10 @@ final class CsvRecordReader implements RecordReader {
 
     private static final List<Character> SEPARATORS = List.of(',', ';', '\t', '|');
 
-    /** With which some spreadsheets say it before the head. */
+    /** Some spreadsheets declare the delimiter in a line before the header row. */
     private static final String SEPARATOR_DIRECTIVE = "sep=";
 
-    /** So much of a head that is none is shown, in characters. */
+    /** Limits how much of an invalid header row appears in the error message. */
     private static final int MAX_SHOWN_CHARS = 80;
 
     private static final int NONE = -1;
@@ -32,15 +32,15 @@ final class CsvRecordReader implements RecordReader {
     private final char separator;
     private final List<String> columns;
 
-    /** Where the row begins that was read last. */
+    /** The line on which the most recently read row starts. */
     private long line;
 
-    /** How far ahead a quote stands that has not been closed yet. */
+    /** The look-ahead offset of a quote that has not been closed yet. */
     private int openQuoteOffset = NONE;
 
     /**
-     * @throws ProblemException where the text does not begin with the head of a table that has such
-     *     a column
+     * @throws ProblemException if the text does not start with a header row that contains the key
+     *     column
      */
     CsvRecordReader(LookaheadReader text, String keyField) throws IOException {
         this.text = text;
@@ -95,7 +95,7 @@ final class CsvRecordReader implements RecordReader {
                         candidate -> header.chars().filter(c -> c == candidate).count()));
     }
 
-    /** The cells of the next row, or null behind the last one. Only a sound row is taken. */
+    /** Returns the cells of the next row, or null at the end. An invalid row is not consumed. */
     private @Nullable List<String> readRow() throws IOException {
         line = text.position().line();
         openQuoteOffset = NONE;
@@ -112,7 +112,7 @@ final class CsvRecordReader implements RecordReader {
         return cells;
     }
 
-    /** Reads the cell that begins so far ahead. Returns where it ends. */
+    /** Reads the cell at the given look-ahead offset, and returns the offset of its end. */
     private int readCell(int start, List<String> cells) throws IOException {
         if (text.peek(start) == '"') {
             return readQuotedCell(start, cells);
@@ -126,7 +126,9 @@ final class CsvRecordReader implements RecordReader {
         return end;
     }
 
-    /** Such a cell may have separators and line ends in it, and each quote twice. */
+    /**
+     * A quoted cell may contain delimiters, line breaks, and quotes that are escaped by doubling.
+     */
     private int readQuotedCell(int start, List<String> cells) throws IOException {
         openQuoteOffset = start;
         StringBuilder cell = new StringBuilder();
@@ -163,7 +165,7 @@ final class CsvRecordReader implements RecordReader {
         return end;
     }
 
-    /** The byte that lies so far ahead, behind a quote. */
+    /** Like {@code peek}, but names the open quote if the record becomes too long. */
     private int peekInQuotes(int offset) throws IOException {
         try {
             return text.peek(offset);
@@ -195,7 +197,10 @@ final class CsvRecordReader implements RecordReader {
         return bytes.toByteArray();
     }
 
-    /** The first column without a name has the empty one; spreadsheets leave others behind. */
+    /**
+     * The first unnamed column becomes the field "". Further ones, which spreadsheets often add,
+     * must be blank.
+     */
     private void writeCell(int index, String cell, JsonGenerator json) throws IOException {
         String column = index < columns.size() ? columns.get(index) : "";
         boolean isNamed = !column.isEmpty() || columns.indexOf("") == index;
@@ -211,7 +216,10 @@ final class CsvRecordReader implements RecordReader {
         return new ProblemException("bad-line: line " + line + " " + reason);
     }
 
-    /** Goes on behind the row, or behind the line with the quote that makes no sense of it. */
+    /**
+     * Skips the invalid row or, if a quote is still open, everything up to the end of that quote's
+     * line.
+     */
     @Override
     public long skipInvalidRecord() throws IOException {
         long lastLine = openQuoteOffset == NONE ? line : text.position(openQuoteOffset).line();

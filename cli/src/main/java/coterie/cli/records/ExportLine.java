@@ -23,7 +23,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts object documents to single lines, and parses their values back byte for byte.
+ * Converts object documents (the API's JSON form of a key and its siblings) to single lines, and
+ * parses their values back byte for byte.
  *
  * <p>The API embeds a JSON value verbatim, including the whitespace and line breaks in and around
  * it. A line cannot contain line breaks, and a JSON parser may drop whitespace. Such a value is
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ExportLine {
 
-    /** Its bounds are those of values, not those of the library. */
+    /** Lifts Jackson's default limits, so that any stored value can be parsed. */
     public static final JsonFactory FACTORY =
             JsonFactory.builder()
                     .streamReadConstraints(
@@ -52,15 +53,13 @@ public final class ExportLine {
     private ExportLine() {}
 
     /**
-     * A sibling to restore. Its bytes are null for a tombstone.
+     * A sibling to import. Its bytes are null for a tombstone.
      *
-     * @param writtenAt the write time as documents format it, which sorts chronologically; empty if
-     *     unknown
-     * @param expiry a time as documents format it, {@link #NEVER}, or empty for the bucket's
-     *     default
+     * @param writtenAt the write time in ISO 8601, which sorts chronologically; empty if unknown
+     * @param expiry a time in ISO 8601, {@link #NEVER}, or empty for the bucket's default
      */
     @SuppressWarnings("ArrayRecordComponent")
-    public // compared by sameAs
+    public // equals is never called
     record ImportValue(
             String contentType, byte @Nullable [] bytes, String writtenAt, String expiry) {
         /** The time to live of a value that does not expire. */
@@ -96,15 +95,15 @@ public final class ExportLine {
     }
 
     /**
-     * A parsed object document.
+     * A parsed object document: the API's JSON representation of a key and its siblings.
      *
-     * @param key the key as documents encode it, or null if absent
+     * @param key the percent-encoded key, or null if absent
      * @param context the opaque context, or null if absent
      */
     public record Document(
             @Nullable String key, @Nullable String context, List<ImportValue> siblings) {}
 
-    /** The key that a node's object document is about, in the form for documents. */
+    /** Returns the percent-encoded key of an object document. */
     public static String keyOf(byte[] document) {
         try (JsonParser parser = FACTORY.createParser(document)) {
             parser.nextToken();
@@ -121,7 +120,7 @@ public final class ExportLine {
         }
     }
 
-    /** The API's document on one line. */
+    /** Converts an object document to a single line. */
     public static byte[] fromDocument(byte[] document) {
         ByteArrayOutputStream line = new ByteArrayOutputStream(document.length);
         int copied = 0;
@@ -170,12 +169,12 @@ public final class ExportLine {
     }
 
     /**
-     * Reads a document.
+     * Parses an object document.
      *
-     * @param keepsWhitespace whether blanks around a JSON value are the value's, as in the API's
-     *     answers, and not layout
-     * @return null where the bytes are a JSON object without siblings
-     * @throws IOException where they are no JSON object
+     * @param keepsWhitespace whether whitespace around a JSON value belongs to it, as in the API's
+     *     responses
+     * @return null if the JSON object has no siblings field
+     * @throws IOException if the bytes are not a JSON object
      */
     public static @Nullable Document read(byte[] document, boolean keepsWhitespace)
             throws IOException {
@@ -258,10 +257,9 @@ public final class ExportLine {
     }
 
     /**
-     * The characters of an object's field, or null where it has none with a text, a number or a
-     * truth value.
+     * Returns a field as text, or null unless it is a string, number or boolean.
      *
-     * @param path its name, or the names of the fields that lead to it, with dots between them
+     * @param path the field's name, or a dot-separated path to a nested field
      */
     public static @Nullable String field(byte[] object, String path) throws IOException {
         try (JsonParser parser = FACTORY.createParser(object)) {
@@ -293,7 +291,10 @@ public final class ExportLine {
         return directMatch == null ? nestedMatch : directMatch;
     }
 
-    /** An object that stands on several lines, without the blanks that lay it out. */
+    /**
+     * Removes the whitespace outside strings from multi-line JSON. A single line is returned
+     * unchanged.
+     */
     public static byte[] minify(byte[] json) {
         if (isOneLine(json)) {
             return json;

@@ -57,18 +57,13 @@ public final class JsonRecordReader implements RecordReader {
         return openEnvelope != null;
     }
 
-    /** Whether what comes first looks like JSON, or nothing comes. */
+    /** Whether the text starts like a JSON object or array, or is empty. */
     static boolean looksLikeJson(LookaheadReader text) throws IOException {
         int first = text.peek(endOfSeparators(text, 0, true));
         return first < 0 || first == '{' || first == '[';
     }
 
-    /**
-     * Passes over what may stand between objects.
-     *
-     * @param skipsLineBreaks whether line ends are passed over, too
-     * @return the byte that follows, or -1 at the end
-     */
+    /** Consumes the separators between objects, and returns the next byte, or -1 at the end. */
     private static int skipSeparators(LookaheadReader text, boolean skipsLineBreaks)
             throws IOException {
         int length = endOfSeparators(text, 0, skipsLineBreaks);
@@ -77,7 +72,7 @@ public final class JsonRecordReader implements RecordReader {
         return next;
     }
 
-    /** How many blanks, commas and byte order marks there are. */
+    /** Returns the offset after the whitespace, commas and byte order marks at {@code start}. */
     private static int endOfSeparators(LookaheadReader text, int start, boolean skipsLineBreaks)
             throws IOException {
         int offset = start;
@@ -124,7 +119,6 @@ public final class JsonRecordReader implements RecordReader {
         return null;
     }
 
-    /** The bracket that may come next. */
     private char expectedBracket() {
         return openArray == null && !isInEnvelope() ? '[' : ']';
     }
@@ -194,7 +188,7 @@ public final class JsonRecordReader implements RecordReader {
         return false;
     }
 
-    /** How long the object is that begins here. */
+    /** Returns the length in bytes of the object at the current position. */
     private int objectLength(LookaheadReader.TextPosition start) throws IOException {
         try (JsonParser parser = ExportLine.FACTORY.createParser(text.peekStream())) {
             parser.nextToken();
@@ -225,8 +219,8 @@ public final class JsonRecordReader implements RecordReader {
     }
 
     /**
-     * An object with more behind it on its line than further objects is a damaged line, of which
-     * nobody knows what it was.
+     * Rejects an object that is followed on its line by anything but another object or a bracket,
+     * because the whole line is then probably corrupt.
      */
     private void rejectTrailingText(int length, LookaheadReader.TextPosition start)
             throws IOException {
@@ -257,7 +251,10 @@ public final class JsonRecordReader implements RecordReader {
                         + ")");
     }
 
-    /** Goes on at the next line that begins as an object does, no further in than this one. */
+    /**
+     * Skips a line. Within an invalid object, skips to the next line that starts an object with no
+     * deeper indentation.
+     */
     @Override
     public long skipInvalidRecord() throws IOException {
         long column = text.position().column();

@@ -29,21 +29,18 @@ import org.mozilla.universalchardet.UniversalDetector;
  */
 public final class LookaheadReader {
 
-    /**
-     * The part of the memory that a record may take. While it is read, stored and compared with
-     * what the cluster holds, it is there several times.
-     */
+    /** Limits a record to a tenth of the heap, because importing it creates several copies. */
     private static final int HEAP_DIVISOR = 10;
 
-    /** More than the export of the largest key, and within the limit of an array. */
+    /** Larger than the exported record of any key, and below the maximum array size. */
     private static final int MAX_RECORD_BYTES = 1_000 << 20;
 
-    /** How long a byte order mark is in UTF-8. */
+    /** The length of a byte order mark (BOM) in UTF-8. */
     static final int BOM_BYTES = 3;
 
     private static final int CHUNK_BYTES = 1 << 16;
 
-    /** What a file begins with that is not what it should be, and what it is. */
+    /** Descriptions of unsupported file formats, by their first four bytes in hex. */
     private static final Map<String, String> BINARY_FORMATS =
             Map.of(
                     "504b0304", "a ZIP archive or a workbook",
@@ -73,14 +70,14 @@ public final class LookaheadReader {
     }
 
     /**
-     * @throws CharConversionException where the file is something else than text
+     * @throws CharConversionException if the file is not text
      */
     public LookaheadReader(InputStream file) throws IOException {
         this(file, Math.min(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR, MAX_RECORD_BYTES));
     }
 
     /**
-     * @param maxBytes that a record may have
+     * @param maxBytes the maximum size of a record
      */
     LookaheadReader(InputStream file, long maxBytes) throws IOException {
         this.maxBytes = maxBytes;
@@ -112,7 +109,7 @@ public final class LookaheadReader {
         return signature;
     }
 
-    /** By the mark, or where there is none by the place of the zeros around an ASCII character. */
+    /** Detects UTF-16 by its byte order mark, or by the zero byte of an initial ASCII character. */
     private static Charset charset(byte[] signature) {
         if (signature.length < 2) {
             return StandardCharsets.UTF_8;
@@ -126,12 +123,12 @@ public final class LookaheadReader {
                 : StandardCharsets.UTF_8;
     }
 
-    /** Where the next byte stands. */
+    /** Returns the position of the next byte. */
     public TextPosition position() {
         return position;
     }
 
-    /** Where a byte stands that lies so far ahead. */
+    /** Returns the position of the byte at a look-ahead offset. */
     TextPosition position(int offset) {
         long line = position.line();
         long column = position.column();
@@ -151,10 +148,10 @@ public final class LookaheadReader {
     }
 
     /**
-     * The byte that lies so far ahead, or -1 behind the end.
+     * Returns the byte at a look-ahead offset, or -1 past the end.
      *
-     * @throws CharConversionException where the text goes on in another encoding
-     * @throws ProblemException where what lies ahead becomes too long for a record
+     * @throws CharConversionException if the text is not valid in its encoding
+     * @throws ProblemException if the look-ahead exceeds the maximum record size
      */
     int peek(int offset) throws IOException {
         while (bufferStart + offset >= bufferEnd) {
@@ -165,12 +162,12 @@ public final class LookaheadReader {
         return buffer[bufferStart + offset] & 0xff;
     }
 
-    /** Whether a byte order mark lies so far ahead, as it does within files that were joined. */
+    /** Concatenated files can have a byte order mark in the middle. */
     boolean hasBom(int offset) throws IOException {
         return peek(offset) == 0xef && peek(offset + 1) == 0xbb && peek(offset + 2) == 0xbf;
     }
 
-    /** Passes over some bytes, all of which have been seen. */
+    /** Consumes bytes that have already been peeked. */
     void skip(int length) {
         if (length > 0) {
             position = position(length);
@@ -179,7 +176,9 @@ public final class LookaheadReader {
         }
     }
 
-    /** Passes over the rest of the line and its end, however long it is. Returns its number. */
+    /**
+     * Consumes the rest of the line, of any length, and its line break. Returns the line's number.
+     */
     long skipLine() throws IOException {
         long line = position.line();
         while (position.line() == line && peek(0) >= 0) {
@@ -197,17 +196,17 @@ public final class LookaheadReader {
         return line;
     }
 
-    /** The text between two places ahead, all of which has been seen. */
+    /** Returns the already peeked text between two look-ahead offsets. */
     String text(int start, int end) {
         return new String(buffer, bufferStart + start, end - start, StandardCharsets.UTF_8);
     }
 
-    /** The next bytes, all of which have been seen. */
+    /** Consumes and returns bytes that have already been peeked. */
     byte[] take(int length) {
         byte[] bytes = Arrays.copyOfRange(buffer, bufferStart, bufferStart + length);
         skip(length);
         if (buffer.length > 16 * CHUNK_BYTES) {
-            // One long record should not cost its length for ever.
+            // Shrink the buffer, so that one long record does not occupy memory permanently.
             buffer =
                     Arrays.copyOfRange(
                             buffer, bufferStart, Math.max(bufferEnd, bufferStart + CHUNK_BYTES));
@@ -217,7 +216,9 @@ public final class LookaheadReader {
         return bytes;
     }
 
-    /** Reads on from here, and takes nothing. Of use until something is taken. */
+    /**
+     * Returns a stream that reads ahead without consuming. It is valid until bytes are consumed.
+     */
     public InputStream peekStream() {
         return new InputStream() {
             private int offset;
@@ -243,9 +244,10 @@ public final class LookaheadReader {
     }
 
     /**
-     * Brings more text, unless there is none.
+     * Buffers more text. Returns false at the end of the file.
      *
-     * @throws ProblemException where what lies ahead is too long already; it stays there
+     * @throws ProblemException if the buffered text exceeds the maximum record size; it stays
+     *     buffered
      */
     private boolean fill() throws IOException {
         if (bufferEnd - bufferStart > maxBytes) {
@@ -312,7 +314,7 @@ public final class LookaheadReader {
         return length > 0;
     }
 
-    /** Twice the need, but hardly more than a record may take. */
+    /** Doubles the required size, but stays close to the maximum record size. */
     private int grownCapacity(int neededBytes) {
         long preferred = Math.min(2L * neededBytes, maxBytes + 4L * CHUNK_BYTES);
         return (int) Math.max(neededBytes, preferred);

@@ -12,27 +12,28 @@ public interface RecordReader {
      * @param line the line on which it starts
      * @param json the record as a JSON object, in UTF-8
      */
-    @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record InputRecord(long line, byte[] json) {}
 
     /**
-     * The next record, or null behind the last one.
+     * Returns the next record, or null at the end.
      *
-     * @throws ProblemException where it cannot be made out
-     * @throws IOException where nothing more can
+     * @throws ProblemException if this record cannot be parsed
+     * @throws IOException if the rest of the file cannot be read
      */
     @Nullable InputRecord next() throws IOException;
 
     /**
-     * After a record that could not be made out, goes on to what looks like the next one. Returns
-     * the last line that was passed over.
+     * After a parse error, skips to the probable start of the next record. Returns the last skipped
+     * line's number.
      */
     long skipInvalidRecord() throws IOException;
 
     /**
-     * Those of a text: JSON where it begins as JSON does, or else a table.
+     * Chooses the CSV reader if there is a key field and the text does not look like JSON, and
+     * otherwise the JSON reader.
      *
-     * @param keyField the field that holds the key, or null where the records say it in another way
+     * @param keyField the field that holds the key, or null for the output of {@code export}
      */
     static RecordReader of(LookaheadReader text, @Nullable String keyField) throws IOException {
         return keyField == null || JsonRecordReader.looksLikeJson(text)

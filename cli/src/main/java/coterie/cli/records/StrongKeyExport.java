@@ -16,11 +16,7 @@ public final class StrongKeyExport {
 
     private StrongKeyExport() {}
 
-    /**
-     * A key's line.
-     *
-     * @param response to its read, with its value
-     */
+    /** Converts the response to a successful read of the key. */
     public static byte[] toExportLine(String bucket, byte[] key, ApiClient.ApiResponse response) {
         String version = String.valueOf(response.etag()).replaceAll("^W/|\"", "");
         String expires = response.expires();
@@ -33,7 +29,7 @@ public final class StrongKeyExport {
                 ObjectDocument.toJson(Key.of(bucket, key), version, content));
     }
 
-    /** What a read has found, without bytes where that is nothing. */
+    /** Returns the value of a read response. Its bytes are null if the key is absent. */
     public static ExportLine.ImportValue toImportValue(ApiClient.ApiResponse response) {
         return new ExportLine.ImportValue(
                 contentType(response),

@@ -102,7 +102,7 @@ public final class RecoverCommand implements Subcommand {
     }
 
     /**
-     * @param scratchFile the scratch file for an export to standard output, or null
+     * @param scratchFile the temporary file for an export to standard output, or null
      */
     private int recover(List<Path> exportedFiles, @Nullable Path scratchFile)
             throws StartException, IOException {

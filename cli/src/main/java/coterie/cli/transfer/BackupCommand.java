@@ -56,7 +56,8 @@ public final class BackupCommand implements Subcommand {
         Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
         Path partialFile = null;
         try {
-            // Only its owner may read a temporary file, and so the backup.
+            // A temporary file is readable only by its owner, and the backup keeps those
+            // permissions.
             partialFile = Files.createTempFile(directory, file.getFileName() + ".", ".part");
             partialFile.toFile().deleteOnExit();
             String summary;
@@ -104,7 +105,10 @@ public final class BackupCommand implements Subcommand {
     /** Writes everything that is read from it to another stream. */
     private static final class TeeInputStream extends InputStream {
 
-        /** The last record of a ZIP file, which readers of files need and stream readers skip. */
+        /**
+         * The size of a ZIP file's end record, which ZipFile requires but ZipInputStream does not
+         * check.
+         */
         private static final int END_RECORD_BYTES = 22;
 
         private static final int END_SIGNATURE = 0x504b0506;

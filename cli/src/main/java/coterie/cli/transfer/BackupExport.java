@@ -30,10 +30,16 @@ import java.util.TreeMap;
 /** Writes the directory of {@code export-all} from backups. A second run starts over. */
 final class BackupExport implements BackupReader.Visitor {
 
-    /** Stands for the cluster's id in the index, so that no export of a cluster resumes it. */
+    /**
+     * Replaces the cluster's id in the index, so that an export from a live cluster cannot resume
+     * this one.
+     */
     static final String PLACEHOLDER_CLUSTER_ID = "backups";
 
-    /** Keys of all buckets arrive mixed, and there may be too many files to keep open. */
+    /**
+     * Lines are buffered up to this size, because keys of all buckets are interleaved and there may
+     * be too many files to keep open.
+     */
     private static final int MAX_BUFFERED_BYTES = 8 << 20;
 
     private final Path directory;
@@ -51,7 +57,7 @@ final class BackupExport implements BackupReader.Visitor {
     /** Returns the number of keys. */
     long write(BackupReader backups) throws IOException {
         ClusterMetadata metadata = backups.metadata();
-        // Unfinished until the end, whichever parts there turn out to be.
+        // A placeholder part marks the export as unfinished until the real parts are known.
         ExportIndex.begin(
                         PLACEHOLDER_CLUSTER_ID, Map.of(), List.of(new BucketPart("unknown", false)))
                 .save(directory, 0, null, 0);

@@ -16,15 +16,16 @@ import java.util.Set;
 import java.util.concurrent.Semaphore;
 
 /**
- * Stores imported lines with three batches: one reads their keys, one writes the values that
- * differ, and one looks for the duplicates of an overlapping import. Thread-safe.
+ * Stores imported lines with three batch requests: the first reads their keys, the second writes
+ * the values that differ, and the third checks for duplicate siblings from a concurrent import.
+ * Thread-safe.
  */
 final class BatchImport {
 
     /** Each batch has up to 64 requests in flight at its node. */
     private static final int MAX_CONCURRENT = 4;
 
-    /** Hears of each line that needs no further request. */
+    /** Notified of each line that needs no further request. */
     interface OutcomeListener {
         void onDone(PendingLine line, boolean wasWritten);
 

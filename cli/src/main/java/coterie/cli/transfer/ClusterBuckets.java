@@ -24,7 +24,7 @@ import java.util.TreeSet;
 /** Finds the buckets of a cluster. Each member knows only the buckets of its own keys. */
 final class ClusterBuckets {
 
-    /** Longer than a member reuses its report for {@code /v1/buckets}. */
+    /** Slightly longer than a member caches its report for {@code /v1/buckets}. */
     private static final Duration REPORT_CACHE_WAIT = Duration.ofMillis(5_100);
 
     /** A member cuts off its report at this many buckets. */
@@ -64,7 +64,6 @@ final class ClusterBuckets {
         }
     }
 
-    /** The members that are down. */
     SortedSet<String> unreachableMembers() {
         return unreachableMembers;
     }
@@ -84,7 +83,10 @@ final class ClusterBuckets {
                 .forEach(name -> properties.computeIfAbsent(name, api::bucketProperties));
     }
 
-    /** For a cluster behind a load balancer or a tunnel. Returns whether the list is complete. */
+    /**
+     * Falls back to the cluster-wide bucket list when members cannot be reached directly, as behind
+     * a load balancer or a tunnel. Returns whether the list is complete.
+     */
     private boolean addFromClusterListing() throws InterruptedException {
         ApiClient.ApiResponse first = api.get("/v1/buckets");
         if (first.status() != 200 || !ResponseJson.parse(first.body()).has("buckets")) {
@@ -113,7 +115,10 @@ final class ClusterBuckets {
                 || (!unreachableMembers.isEmpty() && isCompleteExceptForDownMembers());
     }
 
-    /** The list does not say why it is incomplete, so the other causes are ruled out. */
+    /**
+     * The bucket list does not say why it is incomplete, so this checks that all other members have
+     * reported and that no report was truncated.
+     */
     private boolean isCompleteExceptForDownMembers() {
         for (JsonNode node : api.getJson("/v1/cluster/load").path("nodes")) {
             if (!node.path("state").asText().equals("ok")

@@ -164,7 +164,8 @@ public final class ExportAllCommand implements Subcommand {
 
     private static void recordOmittedTables(ApiClient api, Omissions omissions) {
         try {
-            // Tables are strong keys, and an export must not be the request that activates those.
+            // Tables are stored in strong keys, so listing them would enable strong keys in a
+            // cluster that does not use them.
             if (api.hasStrongKeys()) {
                 new DynamoClient(api)
                         .tableNames()
@@ -188,8 +189,8 @@ public final class ExportAllCommand implements Subcommand {
     }
 
     /**
-     * How many replicas must respond: all primaries, since a single one may have acknowledged a
-     * write, less the members that are down. Null if that leaves none.
+     * Returns R for the export: all primaries, since only one may have a write, minus the members
+     * that are down. Returns null if no replica remains.
      */
     private @Nullable String readQuorum(
             ApiClient api, ExportIndex.BucketPart part, int downMemberCount) {

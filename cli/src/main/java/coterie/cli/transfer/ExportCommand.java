@@ -43,7 +43,9 @@ import picocli.CommandLine.Mixin;
         mixinStandardHelpOptions = true)
 public final class ExportCommand implements Subcommand {
 
-    /** Reads in progress at once. Of their values only the one that is printed is in memory. */
+    /**
+     * Only the value that is being printed is held in memory; the other responses wait at the node.
+     */
     private static final int CONCURRENT_READS = 8;
 
     @Mixin private final ClientOptions client = new ClientOptions();
@@ -159,7 +161,8 @@ public final class ExportCommand implements Subcommand {
         if (space == KeySpacePath.ORDINARY) {
             readHeaders.put("Accept", ApiClient.OBJECT_DOCUMENT_TYPE);
             ClientOptions.Consistency.putIfNotNull(readHeaders, "Coterie-R", r);
-            // Keys are listed as completely as values are read.
+            // List with the same R as the reads, so that the listing misses no key that they would
+            // find.
             ClientOptions.Consistency.putIfNotNull(listHeaders, "Coterie-R", r);
         }
         try (ExecutorService readers = Executors.newFixedThreadPool(CONCURRENT_READS)) {
@@ -222,7 +225,8 @@ public final class ExportCommand implements Subcommand {
                 }
                 ApiClient.ApiResponse response = awaitResponse(key, inFlight.remove());
                 if (response.status() == ProblemCode.OVERLOADED.status()) {
-                    // The values that wait at the node may be what fills its allowance.
+                    // This export's unread responses may be what exceeds the node's limit, so
+                    // discard them first.
                     for (; !inFlight.isEmpty(); requested--) {
                         var _ = awaitResponse(key, inFlight.remove());
                     }
@@ -244,7 +248,8 @@ public final class ExportCommand implements Subcommand {
             try {
                 return response.get();
             } catch (UnreachableException e) {
-                // A node does not wait for ever until whoever reads this output has read on.
+                // The node drops a response that stays unread because the output is consumed
+                // slowly. Read again.
                 return startRead(key).get();
             }
         }

@@ -38,20 +38,23 @@ public record ExportIndex(
     private static final String FILE_NAME = "export.json";
     private static final ObjectReader READER = new JsonMapper().readerFor(ExportIndex.class);
 
-    /** The keys of one bucket and kind. */
+    /** One file of the export: either the ordinary keys or the strong keys of one bucket. */
     public record BucketPart(String bucket, boolean strong) {
         KeySpacePath space() {
             return strong ? KeySpacePath.STRONG : KeySpacePath.ORDINARY;
         }
 
-        /** Numbered, since some file systems take Carts for carts. */
+        /**
+         * Files are numbered, because bucket names are case-sensitive and some file systems are
+         * not.
+         */
         Path file(Path directory, int index) {
             return directory.resolve(
                     (index + 1) + "-" + KeyParameters.percentEncode(bucket) + ".jsonl");
         }
     }
 
-    /** Null where the directory has none. */
+    /** Returns null if the directory has no index. */
     static @Nullable ExportIndex load(Path directory) throws IOException {
         Path index = directory.resolve(FILE_NAME);
         try {
@@ -61,7 +64,7 @@ public record ExportIndex(
         }
     }
 
-    /** Whether the directory has files that are named like those of parts. */
+    /** Whether the directory has files that are named like exported buckets. */
     static boolean hasBucketFiles(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.anyMatch(
@@ -76,7 +79,7 @@ public record ExportIndex(
                 return export;
             }
         } catch (IOException _) {
-            // It is rejected below, like one that is JSON and makes no sense.
+            // Reported below, like valid JSON that is not a valid index.
         }
         throw new ProblemException(
                 "bad-request: " + index + " is not an index written by export-all");
@@ -95,8 +98,8 @@ public record ExportIndex(
     }
 
     /**
-     * This export with the buckets and properties that the cluster has now, and without the
-     * progress that its files no longer show.
+     * Returns this export with the cluster's current buckets and properties. Progress is reset to
+     * the first part whose file is missing or has changed in length.
      */
     ExportIndex resumed(ExportIndex current, Path directory) throws IOException {
         List<BucketPart> allParts =
@@ -118,7 +121,7 @@ public record ExportIndex(
         return finishedPartCount();
     }
 
-    /** Writes the index with that progress. */
+    /** Saves and returns the index with the given progress. */
     public ExportIndex save(
             Path directory, int completeParts, @Nullable String lastKey, long length)
             throws IOException {

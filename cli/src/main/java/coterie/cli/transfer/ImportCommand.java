@@ -39,7 +39,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 public final class ImportCommand implements Subcommand {
 
-    /** Between two words of progress. */
+    /** The number of lines between progress messages. */
     private static final int PROGRESS_LINES = 1_000;
 
     private static final List<String> BUCKET_OPTIONS =
@@ -202,7 +202,8 @@ public final class ImportCommand implements Subcommand {
             Thread.currentThread().interrupt();
         }
         if (Thread.interrupted()) {
-            // The writers drop the lines that they have not begun.
+            // After an interrupt, the writers discard their queued lines, so the import is
+            // incomplete.
             recordFailure(Long.MAX_VALUE, interrupted());
         }
         LineFailure failed = failure.get();
@@ -213,7 +214,7 @@ public final class ImportCommand implements Subcommand {
         return rejected.get() == 0 ? 0 : 1;
     }
 
-    /** Lines are read in order, so that of several bad ones the first is named. */
+    /** Lines are parsed in order, so that the first invalid one is reported. */
     private void storeAll(InputStream in, LineWriters writers)
             throws IOException, InterruptedException {
         long recordIndex = 0;
@@ -236,7 +237,10 @@ public final class ImportCommand implements Subcommand {
         }
     }
 
-    /** The next record that can be made out, or null behind the last one. */
+    /**
+     * Returns the next record, or null at the end. With {@code --continue}, skips unparsable
+     * records.
+     */
     private RecordReader.@Nullable InputRecord next(RecordReader records, long recordIndex)
             throws IOException {
         while (true) {
@@ -277,7 +281,9 @@ public final class ImportCommand implements Subcommand {
         failure.accumulateAndGet(new LineFailure(recordIndex, cause), LineFailure::first);
     }
 
-    /** Lines before one that failed go on, so that the first that fails is the one named. */
+    /**
+     * Lines before a failed one are still stored, so that the earliest failure is the one reported.
+     */
     private boolean shouldStore(long recordIndex) {
         LineFailure failed = failure.get();
         return failed == null || recordIndex < failed.recordIndex();

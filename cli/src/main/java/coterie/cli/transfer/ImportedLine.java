@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
  * One parsed record of an import file, which can store itself in a bucket.
  *
  * @param lineNumber its line number, from 1, for messages
- * @param siblings the siblings that the key should have
+ * @param siblings the values that the key should have
  */
 @SuppressWarnings("ArrayRecordComponent")
-public // compared by nobody
+public // never compared
 record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> siblings) {
 
     private static final int MAX_MERGE_ATTEMPTS = 12;
@@ -61,9 +61,9 @@ record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> si
         }
 
         /**
-         * What a key holds.
+         * Reads a key.
          *
-         * @param context that the answer must not fall short of, or null
+         * @param context the response must include the writes of this context; may be null
          */
         ApiClient.ApiResponse read(String path, @Nullable String context) {
             Map<String, String> headers = new LinkedHashMap<>(readHeaders);
@@ -72,7 +72,7 @@ record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> si
             return client.request("GET", path, headers, null).requireSuccessOrNotFound();
         }
 
-        /** Deletes what the context covers, and returns the context of the delete. */
+        /** Deletes the values that the context covers, and returns the context of the delete. */
         @Nullable String delete(String path, @Nullable String context) {
             return write(path, new ExportLine.ImportValue("", null, "", ""), context);
         }
@@ -95,9 +95,10 @@ record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> si
         }
 
         /**
-         * Stores a value, or deletes the key where it has none. Returns the context that covers it.
+         * Stores a value, or deletes the key if the value is a tombstone. Returns the context of
+         * the write.
          *
-         * @param context that the write covers, or null
+         * @param context identifies the values to replace; may be null
          */
         @Nullable String write(
                 String path, ExportLine.ImportValue value, @Nullable String context) {
@@ -122,11 +123,10 @@ record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> si
     }
 
     /**
-     * Reads a line.
+     * Parses a line.
      *
-     * @param keyField whose text is the key of a plain object, or null where lines are object
-     *     documents
-     * @throws ProblemException naming the line, where it is neither
+     * @param keyField the key field of a plain JSON object, or null if lines are object documents
+     * @throws ProblemException with the line number, if the line is invalid
      */
     static ImportedLine read(byte[] bytes, long lineNumber, @Nullable String keyField) {
         LineParser parser = new LineParser(bytes, lineNumber);
@@ -137,7 +137,7 @@ record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> si
         return Arrays.hashCode(key);
     }
 
-    /** How much its values take. */
+    /** The total size of the line's values. */
     long sizeBytes() {
         long size = 0;
         for (ExportLine.ImportValue value : siblings) {
@@ -148,10 +148,10 @@ record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> si
     }
 
     /**
-     * Stores the line's values, unless they are what is there already. Returns whether anything was
+     * Stores the line's values unless the key already has them. Returns whether anything was
      * written.
      *
-     * @param writeContexts the contexts of what was written before, by path
+     * @param writeContexts the contexts of earlier writes, by path
      */
     boolean store(Target target, Map<String, String> writeContexts) {
         String path = target.space().path(target.bucket(), key);
@@ -183,8 +183,8 @@ record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> si
             }
             return true;
         }
-        // A key changes its type only through a delete, which a rejected line must not leave
-        // behind.
+        // Changing between a map and a plain value requires a delete. If the write is then
+        // rejected, restore the old values.
         String deleteContext = target.delete(path, replacedContext);
         try {
             replace(target, path, List.of(), values, deleteContext, writeContexts);
@@ -196,8 +196,8 @@ record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> si
     }
 
     /**
-     * Overlapping imports write equal siblings. Both may notice that, so the pauses are random. A
-     * key with any other value is left alone.
+     * Merges the identical siblings that overlapping imports create. Both imports may try this, so
+     * the pauses are random. A key with any other value is left unchanged.
      */
     void mergeDuplicates(Target target, Map<String, String> writeContexts) {
         String path = target.space().path(target.bucket(), key);
@@ -242,12 +242,12 @@ record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> si
         String replacedContext = readContext;
         boolean hasDelete = values.stream().anyMatch(value -> value.bytes() == null);
         if (replacedContext == null && hasDelete) {
-            // A delete without a context would take the values beside it along, so one of them is
-            // written first, and covered by all of them.
+            // A delete without a context would also remove the imported siblings. So first write a
+            // temporary value to obtain a context. The writes below replace that value.
             replacedContext = target.write(path, firstLive(values), null);
         }
         for (ExportLine.ImportValue value : values) {
-            // The same context for each: they cover what was there, and not each other.
+            // All writes use the same context, so they replace the old values but not each other.
             String context = target.write(path, value, replacedContext);
             if (context != null) {
                 writeContexts.put(path, context);
@@ -255,7 +255,7 @@ record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> si
         }
     }
 
-    /** Whether its values have expired by this machine's clock, so that it leaves none. */
+    /** Whether all of the line's values have expired by this machine's clock. */
     boolean hasExpired() {
         return siblings.stream().anyMatch(ExportLine.ImportValue::hasExpired)
                 && siblings.stream().allMatch(value -> value.bytes() == null || value.hasExpired());
@@ -265,7 +265,7 @@ record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> si
         return siblings.stream().anyMatch(MapImport::isMap);
     }
 
-    /** A strong key has one value and no context: a write replaces what is there. */
+    /** A strong key has one value and no context, so a write simply overwrites it. */
     private boolean storeStrong(Target target, String path) {
         if (siblings.size() != 1) {
             throw new ProblemException(
@@ -284,15 +284,16 @@ record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> si
     }
 
     /**
-     * Only a key that holds nothing has no context, and of deletes alone nothing is stored there.
+     * Always finds a value: it is called only for an absent key, and a line with only tombstones
+     * counts as already stored for such a key.
      */
     private static ExportLine.ImportValue firstLive(List<ExportLine.ImportValue> values) {
         return values.stream().filter(value -> value.bytes() != null).findFirst().orElseThrow();
     }
 
     /**
-     * All values, or where the last write wins the one that the bucket would show of them: each
-     * write would replace the one before, and the line be taken for missing ever after.
+     * Returns all siblings, or only the latest for a last-write-wins bucket. Such a bucket keeps
+     * one value, so the full list would never match, and every import would rewrite it.
      */
     private List<ExportLine.ImportValue> valuesFor(Target target) {
         if (siblings.size() < 2 || !target.lastWriteWins()) {
@@ -300,7 +301,8 @@ record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> si
         }
         ExportLine.ImportValue latest = siblings.getFirst();
         for (ExportLine.ImportValue value : siblings) {
-            // A document sorts its siblings by dot, so of equal times the later place wins.
+            // Ties are broken by the write's id (its dot). The document is sorted by that id, so
+            // the later entry wins.
             latest = value.writtenAt().compareTo(latest.writtenAt()) >= 0 ? value : latest;
         }
         return List.of(latest);
@@ -340,7 +342,7 @@ record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> si
     }
 
     /** A line that is being parsed. */
-    @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     private record LineParser(byte[] bytes, long lineNumber) {
 
         ImportedLine parsePlainObject(String keyField) {

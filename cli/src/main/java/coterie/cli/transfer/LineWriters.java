@@ -29,33 +29,36 @@ final class LineWriters implements AutoCloseable {
     /** Keeps a batch below the default body limit of common proxies. */
     private static final int MAX_GROUP_BYTES = 256 * 1024;
 
-    /** Lines that have been read and not been stored. */
+    /** Limits the lines that have been read but not yet stored. */
     private static final int MAX_PENDING_LINES = 2 * WRITERS * MAX_GROUP_LINES;
 
     /**
-     * The part of the memory that they may take together: each is there several times, as a line,
-     * as a value, and as what the cluster holds.
+     * Limits pending lines to an eighth of the heap, because each needs several copies: the line,
+     * its value, and the value read from the cluster.
      */
     private static final int HEAP_DIVISOR = 8;
 
-    /** With more in flight, a large heap would overload the nodes. */
+    /**
+     * Caps the pending bytes even with a large heap, so that the import does not overload the
+     * nodes.
+     */
     private static final int MAX_PENDING_BYTES = 32 << 20;
 
     /**
-     * The keys whose last context a writer remembers. By the time that so many others have been
-     * written, a write has come to all replicas that can be reached.
+     * The number of keys whose last context a writer remembers. After this many further writes, a
+     * write is assumed to have arrived at all reachable replicas.
      */
     private static final int MAX_CONTEXTS = 1_024;
 
     /**
      * A line that waits for its writer.
      *
-     * @param recordIndex among the records of the file
+     * @param recordIndex its position among the records of the file
      */
     record PendingLine(ImportedLine line, long recordIndex) {}
 
     /**
-     * @param writeContexts the contexts of what it has written last, by path
+     * @param writeContexts the contexts of the writer's most recent writes, by path
      */
     private record Writer(
             ExecutorService thread,
@@ -77,7 +80,7 @@ final class LineWriters implements AutoCloseable {
     private final BiConsumer<List<PendingLine>, Map<String, String>> store;
 
     /**
-     * @param store stores lines of different keys; it is handed the contexts of earlier writes
+     * @param store stores lines of different keys, given the contexts of earlier writes
      */
     LineWriters(BiConsumer<List<PendingLine>, Map<String, String>> store) {
         this.store = store;
@@ -95,8 +98,9 @@ final class LineWriters implements AutoCloseable {
     }
 
     /**
-     * Has the line stored as soon as there is room for it. A long one counts as several; one that
-     * takes all the room is stored when this returns, so that no other is read beside it.
+     * Queues the line, blocking until there is capacity. A long line needs several permits. If it
+     * needs all of them, this waits until it is stored, so that no other line is in memory at the
+     * same time.
      */
     void add(PendingLine pending) throws InterruptedException {
         int permits = permitsFor(pending);

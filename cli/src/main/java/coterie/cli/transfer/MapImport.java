@@ -39,7 +39,10 @@ public final class MapImport {
 
     private static final String REQUEST_ID = "Coterie-Request-Id";
 
-    /** A counter beyond 64 bits takes several increments. */
+    /**
+     * Limits the number of requests, because a counter that exceeds 64 bits is imported as several
+     * 64-bit increments.
+     */
     private static final int MAX_COUNTER_BITS = 74;
 
     private final Map<String, Object> update = new LinkedHashMap<>();
@@ -48,7 +51,7 @@ public final class MapImport {
 
     private final byte[] json;
 
-    /** Maps do not expire, so an expiring value of their content type is a plain copy of one. */
+    /** Maps cannot expire, so an expiring value with the map content type is a plain value. */
     static boolean isMap(ExportLine.ImportValue value) {
         return value.contentType().equals(MapDocument.CONTENT_TYPE) && !value.expires();
     }
@@ -112,11 +115,11 @@ public final class MapImport {
     }
 
     /**
-     * Clears the old fields in the same update. After a separate delete, a replica that had missed
-     * it would continue its old totals.
+     * Writes the map, and clears the old fields in the same update. With a separate delete, a
+     * replica that missed the delete would keep adding to its old counter totals.
      *
-     * @param existing the key's present map, if it has one
-     * @param context that of the read which found them
+     * @param existing the key's current map, if it has one
+     * @param context the context of the read that returned it
      */
     public void store(
             ImportedLine.Target target,
@@ -139,8 +142,9 @@ public final class MapImport {
     }
 
     /**
-     * Imports that replace the same state with the same map share an id, so their increments count
-     * once. It is short, because each counter stores it.
+     * Derives the request id from the map and the state that it replaces, so that identical
+     * concurrent imports apply their increments only once. The id is short, because each counter
+     * stores it.
      *
      * @param replacedContext the context of the map that this step clears, or null
      */
@@ -154,13 +158,14 @@ public final class MapImport {
         String target = path;
         ApiClient.ApiResponse response = api.request("POST", target, headers, body);
         if (response.isProblem("conflict")) {
-            // The bucket got a ttl or last-write-wins after the map. Version 0.3.0 rejects force.
+            // The bucket was given a TTL or last-write-wins after the map was written, so the
+            // update must be forced. Version 0.3.0 rejects the force parameter with 400.
             target += "?force=true";
             ApiClient.ApiResponse forced = api.request("POST", target, headers, body);
             response = forced.status() == 400 ? response : forced;
         }
         if (response.isProblem("too-many-siblings")) {
-            // A nearly full map has no room for the ids.
+            // A nearly full map has no capacity for request ids.
             headers.remove(REQUEST_ID);
             response = api.request("POST", target, headers, body);
         }

@@ -56,7 +56,10 @@ final class Omissions {
         unsaved.add(kind.prefix() + item);
     }
 
-    /** Must precede the saving of progress. */
+    /**
+     * Must be called before the export saves its progress, or a resumed run would lose these
+     * entries.
+     */
     void save() throws IOException {
         if (!unsaved.isEmpty()) {
             Files.write(file, unsaved, CREATE, APPEND, SYNC);

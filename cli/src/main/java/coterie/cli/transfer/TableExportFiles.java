@@ -87,7 +87,10 @@ final class TableExportFiles {
         return files;
     }
 
-    /** Even a gzip file without items has a header. */
+    /**
+     * Rejects a zero-length gzip file as a failed download, because even one without items has a
+     * header.
+     */
     private static ItemFile itemFile(Path file, OptionalLong itemCount) throws IOException {
         if (file.toString().endsWith(".gz")
                 && Files.isRegularFile(file)

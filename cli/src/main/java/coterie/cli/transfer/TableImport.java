@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /** Writes the items of a DynamoDB export or scan to a table, in concurrent batches. */
 final class TableImport implements AutoCloseable {
 
-    /** Consecutive attempts that store nothing of a batch. */
+    /** A batch fails after this many consecutive attempts that store none of its items. */
     static final int MAX_ATTEMPTS = 10;
 
     static final Backoff BACKOFF =

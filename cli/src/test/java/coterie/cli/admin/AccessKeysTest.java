@@ -29,7 +29,10 @@ import software.amazon.awssdk.http.SdkHttpMethod;
 import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.http.auth.aws.signer.AwsV4HttpSigner;
 
-/** Requests that the AWS SDK has signed, sent over TLS and HTTP/2. */
+/**
+ * Tests requests that the AWS SDK has signed, sent over TLS and HTTP/2. They describe a table that
+ * does not exist, so ResourceNotFoundException shows that a signature was accepted.
+ */
 @Tag("ci")
 class AccessKeysTest {
 

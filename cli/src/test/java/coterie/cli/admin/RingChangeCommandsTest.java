@@ -17,7 +17,7 @@ import java.util.Locale;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The commands that change the ring, against a node that answers as it is told. */
+/** Tests the ring change commands against a mock node with scripted responses. */
 class RingChangeCommandsTest {
 
     private static final String PLAN =
@@ -69,7 +69,7 @@ class RingChangeCommandsTest {
                                 ? clusterDocuments.removeFirst()
                                 : clusterDocuments.getFirst()
                         : rejected
-                                ? "{\"type\":\"urn:coterie:problem:not-found\",\"detail\":\"n9 is none\"}"
+                                ? "{\"type\":\"urn:coterie:problem:not-found\",\"detail\":\"n9 is unknown\"}"
                                 : PLAN;
         byte[] bytes = responseBody.getBytes(StandardCharsets.UTF_8);
         exchange.sendResponseHeaders(rejected ? 404 : isRead ? 200 : 202, bytes.length);
@@ -144,7 +144,8 @@ class RingChangeCommandsTest {
 
     @Test
     void invalidArgumentsProduceSpecificErrors() {
-        assertThat(run("leave", "n9")).isEqualTo(new CliResult(1, "", "not-found: n9 is none\n"));
+        assertThat(run("leave", "n9"))
+                .isEqualTo(new CliResult(1, "", "not-found: n9 is unknown\n"));
         assertThat(run("set", "n2").err()).contains("--weight, --zone");
         assertThat(run("set", "n2").status()).isEqualTo(2);
         assertThat(run("set", "n2", "--weight", "much").status()).isEqualTo(2);

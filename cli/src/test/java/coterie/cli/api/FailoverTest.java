@@ -32,7 +32,7 @@ class FailoverTest {
 
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
-    /** The system accepts its connections, as it does for a paused process. */
+    /** The OS accepts connections to this socket but nothing responds, as with a paused process. */
     private final ServerSocket frozen = new ServerSocket(0, 50, LOOPBACK);
 
     private final HttpServer healthy = HttpServer.create(new InetSocketAddress(LOOPBACK, 0), 0);
@@ -117,7 +117,7 @@ class FailoverTest {
                     client.getInputStream().readAllBytes();
                 }
             } catch (IOException _) {
-                // The client has gone, or the test is over.
+                // The client has disconnected, or the test is over.
             }
         }
     }

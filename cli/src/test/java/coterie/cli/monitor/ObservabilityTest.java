@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a cluster tells of its work. */
+/** Tests request explanations, traces, the audit log and the {@code top} command. */
 @Tag("ci")
 class ObservabilityTest {
 
@@ -127,7 +127,7 @@ class ObservabilityTest {
                     .containsExactly("coordinate ok", "store ok", "store ok", "store ok");
             assertThat(written.at("/steps/3/micros").asLong())
                     .isBetween(1L, written.at("/steps/0/micros").asLong());
-            await("the trace has come", () -> String.join("", received).contains("a parent"));
+            await("the trace has arrived", () -> String.join("", received).contains("a parent"));
             assertThat(String.join("", received))
                     .contains("the trace's name", "coordinate", "store")
                     .doesNotContain("private", "propose");
@@ -136,7 +136,7 @@ class ObservabilityTest {
             List<String> hinted =
                     List.of("hint", "store for " + list.at("/primaries/2").asText() + " ok");
             await(
-                    "a hint is told",
+                    "the explanation shows a hint",
                     () ->
                             steps(explain(cluster, nodeIndex(list.at("/primaries/0")), put))
                                     .stream()
@@ -280,7 +280,10 @@ class ObservabilityTest {
                         .header("Coterie-Explanation"));
     }
 
-    /** The node asks one of the two that stand still, and the other once that one is late. */
+    /**
+     * The node queries one of the two paused replicas, and hedges to the other when no reply
+     * arrives.
+     */
     @Test
     void explanationShowsHedgedRead() {
         try (PartitionableCluster cluster =
@@ -292,7 +295,7 @@ class ObservabilityTest {
             for (String path : List.of("/v1/kv/b/k", "/v1/strong/b/k")) {
                 cluster.client(0).request("PUT", path, Map.of(), new byte[1]).requireSuccess();
                 PartitionableCluster.await(
-                        "the node's own answer counts",
+                        "the node's own replica is verified",
                         () -> !explainRead(cluster.url(0), path).contains("unverified"));
 
                 // A process may still respond for a moment after SIGSTOP was sent.

@@ -19,7 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** IPv6 addresses in all their forms, wherever one is taken or shown. */
+/** Tests IPv6 address notations in settings, URLs and command output. */
 class AddressesTest {
 
     @TempDir private Path directory;

@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A node whose disk is really full when it starts: a small one in memory, where the test may mount
- * it. Temporary files have no room either.
+ * Starts a node on a full tmpfs, which also holds its temporary files. Skipped if the user may not
+ * mount one.
  */
 @Timeout(120)
 @Tag("ci")

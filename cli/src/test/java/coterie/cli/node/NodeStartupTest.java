@@ -21,14 +21,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a start says, and what one that fails leaves behind. */
+/** Tests start-up output, and the clean-up after a failed start. */
 @Timeout(120)
 @Tag("ci")
 class NodeStartupTest {
 
     private static final String URL_PATTERN = "http://127\\.0\\.0\\.1:[1-9][0-9]{3,4}";
 
-    /** Two pages, of which LMDB reads one to open a file at all. */
+    /** The two meta pages that LMDB needs to open a file. */
     private static final int LMDB_META_BYTES = 8192;
 
     @TempDir private Path directory;
@@ -87,7 +87,7 @@ class NodeStartupTest {
         return new LocalCluster(1, port, directory, Settings.defaults(), host);
     }
 
-    /** Those in the directory that this process has open; none where the system does not tell. */
+    /** Lists this process's open files in the test directory. Empty on systems without /proc. */
     private List<Path> openFiles() throws IOException {
         Path descriptors = Path.of("/proc/self/fd");
         List<Path> open = new ArrayList<>();

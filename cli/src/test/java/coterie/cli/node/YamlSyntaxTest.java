@@ -17,7 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Configuration files as people write them. In the tables, a semicolon is a line break. */
+/**
+ * Tests the YAML syntax that configuration files may use. In the test cases, a semicolon stands for
+ * a line break.
+ */
 class YamlSyntaxTest {
 
     @TempDir private Path dir;

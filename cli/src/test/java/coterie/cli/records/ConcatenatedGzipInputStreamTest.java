@@ -16,13 +16,16 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 
-/** Records of gzip files that have several members, as those of cat, pigz and bgzip do. */
+/**
+ * Tests gzip files with several concatenated streams ("members" in RFC 1952), as cat, pigz and
+ * bgzip produce them.
+ */
 class ConcatenatedGzipInputStreamTest {
 
     private static final String FIRST = "{\"id\":1}\n{\"id\":2}\n";
     private static final String SECOND = "{\"id\":3}\n";
 
-    /** Through a pipe that never says that more is to come. */
+    /** Reads from a stream whose {@code available()} is always 0, like a slow pipe. */
     private static List<String> records(byte[] file) throws IOException {
         ByteArrayInputStream pipe =
                 new ByteArrayInputStream(file) {
@@ -49,7 +52,10 @@ class ConcatenatedGzipInputStreamTest {
         return bytes.toByteArray();
     }
 
-    /** A member that says all that one may say of itself: bgzip, for one, says its length. */
+    /**
+     * Includes every optional header field, such as the extra field in which bgzip stores the
+     * length.
+     */
     private static byte[] gzipWithAllHeaderFields(String text) {
         byte[] plain = text.getBytes(StandardCharsets.UTF_8);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();

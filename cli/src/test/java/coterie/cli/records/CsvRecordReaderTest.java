@@ -16,7 +16,7 @@ import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The rows of a table, of which none may be lost, whatever the one before looks like. */
+/** Tests that no CSV row is lost or altered, whatever the preceding row contains. */
 class CsvRecordReaderTest {
 
     private static InputStream file(String text) {
@@ -34,7 +34,7 @@ class CsvRecordReaderTest {
         return rows;
     }
 
-    /** Cells with all that may go wrong in them, in rows with ids. */
+    /** Random rows whose cells contain quotes, delimiters and line breaks. */
     private record Rows(List<String> cells, String lineEnd, boolean hasLastLineEnd) {
 
         static Rows from(SplittableGenerator random) {

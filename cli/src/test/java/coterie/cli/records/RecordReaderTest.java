@@ -22,12 +22,12 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What is read of a file, in whatever form and encoding it was saved. */
+/** Tests reading records from files in all supported layouts and encodings. */
 class RecordReaderTest {
 
     private static final String BOM = "\uFEFF";
 
-    /** In which objects stand in a file: between them, and around and within each. */
+    /** The layout of JSON objects in a file. */
     private enum Layout {
         LINES("", "\n", "", false),
         BLANK_LINES("\n \n", "\n\t\n\n", " \n ", false),
@@ -111,7 +111,7 @@ class RecordReaderTest {
         }
     }
 
-    /** As it comes through a pipe: a little at a time, and nobody knows whether more will. */
+    /** Simulates a pipe: short reads, and {@code available()} is always 0. */
     private static InputStream slowStream(byte[] bytes) {
         return new ByteArrayInputStream(bytes) {
             @Override

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Five nodes over real sockets, of which three die permanently. */
+/** Tests {@code recover} on a cluster that loses three of its five voters. */
 @Timeout(180)
 @Tag("ci")
 class RecoverTest {
@@ -79,7 +79,7 @@ class RecoverTest {
         await("n" + node + " knows of n=" + n, () -> document(node, BUCKET).path("n").asInt() == n);
     }
 
-    /** Agrees on something, and has a value written to all; then three die. */
+    /** Changes the metadata and writes a value to all replicas before killing three nodes. */
     private void writeThenKillMajority() {
         assertThat(setReplicaCount(1, 5, 60_000)).isEqualTo(200);
         byte[] value = "x".getBytes(StandardCharsets.UTF_8);
@@ -131,11 +131,11 @@ class RecoverTest {
 
         cluster.start(id(1));
         cluster.start(id(2));
-        await("the survivors agree", () -> setReplicaCount(2, 4, 2_000) == 200);
+        await("the survivors can change the metadata", () -> setReplicaCount(2, 4, 2_000) == 200);
         awaitReplicaCount(1, 4);
         assertThat(document(1, "/v1/cluster").get("epoch").asLong()).isGreaterThan(1_000_000);
         await(
-                "n3 is known to be away",
+                "n3 is reported as unreachable",
                 () -> !document(1, "/v1/cluster").at("/members/2/reachable").asBoolean());
         assertThat(CliResult.run("remove", "n3", "--url", cluster.urls().getFirst()).status())
                 .isZero();

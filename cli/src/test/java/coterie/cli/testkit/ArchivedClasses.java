@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The classes of this build with an archive of those that a node loads (AppCDS), as the launcher
- * makes one. Tests start hundreds of processes, and it spares each a third of its start.
+ * Creates an AppCDS archive of the classes that a node loads, as the launcher does. Tests start
+ * hundreds of processes, and the archive cuts each start-up time by a third.
  */
 public final class ArchivedClasses {
 
@@ -36,7 +36,7 @@ public final class ArchivedClasses {
                     .map(entry -> jar(entry).toString())
                     .collect(Collectors.joining(File.pathSeparator));
 
-    /** A JVM with another class path or collector ignores it. */
+    /** The archive file. A JVM with a different class path or garbage collector ignores it. */
     public static final Path ARCHIVE = DIRECTORY.resolve("classes.jsa");
 
     static {

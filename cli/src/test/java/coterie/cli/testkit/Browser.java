@@ -27,7 +27,7 @@ import org.openqa.selenium.interactions.Actions;
 import org.openqa.selenium.logging.LogEntry;
 import org.openqa.selenium.logging.LogType;
 
-/** Chromium, used as a person would: things are found by the names that a screen reader says. */
+/** Drives Chromium as a user would, and finds controls by their accessible names. */
 public final class Browser implements AutoCloseable {
 
     private static final Path ROOT =
@@ -46,7 +46,6 @@ public final class Browser implements AutoCloseable {
                 .find((one) => name(one).trim() === arguments[0] && !one.disabled);
             """;
 
-    /** What the page is used with. */
     public enum InputDevice {
         MOUSE,
         KEYBOARD
@@ -101,7 +100,7 @@ public final class Browser implements AutoCloseable {
         inputDevice = device;
     }
 
-    /** Loads a page again. */
+    /** Forces a full page load, even if only the URL's fragment differs. */
     public void open(String url) {
         driver.get("about:blank");
         driver.get(url);
@@ -111,7 +110,7 @@ public final class Browser implements AutoCloseable {
         return driver.executeScript(script, arguments);
     }
 
-    /** Waits until a control of this name is there and enabled. */
+    /** Waits until a control with this name exists and is enabled. */
     public WebElement awaitControl(String name) {
         await(
                 "there is a control '" + name + "'",
@@ -184,7 +183,7 @@ public final class Browser implements AutoCloseable {
         driver.switchTo().alert().accept();
     }
 
-    /** All that the page shows, with single blanks. */
+    /** Returns the page's visible text, with whitespace collapsed. */
     public String text() {
         return String.valueOf(runScript("return document.body.innerText"))
                 .replaceAll("[\\s\\h]+", " ");
@@ -213,7 +212,12 @@ public final class Browser implements AutoCloseable {
                     });
         } catch (AssertionError e) {
             throw new AssertionError(
-                    "never: " + description + "; it shows: " + text() + consoleErrors(), e);
+                    "timed out waiting until "
+                            + description
+                            + "; the page shows: "
+                            + text()
+                            + consoleErrors(),
+                    e);
         }
     }
 
@@ -229,8 +233,8 @@ public final class Browser implements AutoCloseable {
     }
 
     /**
-     * Holds what is shown against the rules of accessibility, wide and light, and dark on a phone,
-     * and takes pictures of both.
+     * Checks accessibility and saves screenshots, on a dark phone screen and on a light desktop
+     * screen.
      */
     public void assertAccessible(String name) throws IOException {
         emulateScreen(PHONE_WIDTH, 740, "dark");
@@ -243,7 +247,7 @@ public final class Browser implements AutoCloseable {
         emulateScreen(DESKTOP_WIDTH, 800, "light");
     }
 
-    /** Saves the whole page as a screenshot of the manual. */
+    /** Saves a full-page screenshot for the documentation. */
     public void saveDocsScreenshot(String name) throws IOException {
         fitPage(2_000);
         runScript("document.activeElement.blur(); scrollTo(0, 0)");
@@ -279,7 +283,7 @@ public final class Browser implements AutoCloseable {
         }
     }
 
-    /** Exceptions and breaches of the content security policy since the last call. */
+    /** Returns the exceptions and content security policy violations since the last call. */
     public List<String> consoleErrors() {
         return driver.manage().logs().get(LogType.BROWSER).getAll().stream()
                 .map(LogEntry::getMessage)

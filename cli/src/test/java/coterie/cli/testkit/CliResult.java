@@ -8,21 +8,24 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 
-/** How a command ended. */
+/** The exit status and output of a command. */
 public record CliResult(int status, String out, String err) {
 
-    /** Runs a command in this process. One at a time. */
+    /**
+     * Runs a command in this process. Calls are serialized, because they redirect the standard
+     * streams.
+     */
     public static CliResult run(String... arguments) {
         return runWithOutput(new ByteArrayOutputStream(), arguments);
     }
 
-    /** What it printed, which it must have done without a failure. */
+    /** Asserts that the exit status is 0, and returns the standard output. */
     public String assertSuccess() {
         assertThat(status).as(out + err).isZero();
         return out;
     }
 
-    /** Runs a command that prints into a stream. */
+    /** Runs a command with its standard output redirected to the stream. */
     public static synchronized CliResult runWithOutput(OutputStream outBytes, String... arguments) {
         PrintStream out = System.out;
         PrintStream err = System.err;

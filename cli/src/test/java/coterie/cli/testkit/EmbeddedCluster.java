@@ -17,7 +17,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
 
 /**
- * Nodes in the tests' own process, which start much sooner than those of a {@link
+ * Nodes that run in the test's JVM, and start much faster than those of a {@link
  * PartitionableCluster}.
  */
 public final class EmbeddedCluster implements AutoCloseable {
@@ -40,13 +40,16 @@ public final class EmbeddedCluster implements AutoCloseable {
         cluster.start();
     }
 
-    /** Founders take an id of their own a moment after they have met, one after the other. */
+    /**
+     * Waits until every node has replaced the bootstrap id with the unique cluster id that is
+     * assigned shortly after start-up.
+     */
     public EmbeddedCluster awaitClusterId() {
         int partitions = api(0).getJson("/v1/cluster").path("partitions").intValue();
         String bootstrapId = ClusterId.of(cluster.nodes(), partitions).value();
         for (String url : cluster.urls()) {
             PartitionableCluster.await(
-                    url + " knows the cluster's own id",
+                    url + " knows the unique cluster id",
                     () -> !new ApiClient(url).clusterId().equals(bootstrapId));
         }
         return this;

@@ -18,15 +18,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A process of its own that runs {@code coterie serve}. */
+/** A child process that runs a {@code coterie} command, usually {@code serve}. */
 public final class NodeUnderTest implements AutoCloseable {
 
     private static final long TIMEOUT_SECONDS = 60;
     private static final int PORTS = 5_000;
 
     /**
-     * Each of the three processes that run tests has its own range, with room for a dev cluster's
-     * peers above it.
+     * Each of the three test JVMs has its own port range, followed by a gap for a dev cluster's
+     * peer ports.
      */
     private static final int MIN_PORT =
             switch (System.getProperty("coterie.fork", "")) {
@@ -55,7 +55,6 @@ public final class NodeUnderTest implements AutoCloseable {
         return start(directory, List.of(), arguments);
     }
 
-    /** Starts one whose Java is told more. */
     public static NodeUnderTest start(
             Path directory, List<String> javaOptions, String... arguments) {
         return start(directory, javaOptions, Map.of(), arguments);
@@ -85,8 +84,8 @@ public final class NodeUnderTest implements AutoCloseable {
     }
 
     /**
-     * Ports in a row that nobody listens on, never the same twice. They lie below those that the
-     * system gives to outgoing connections, so that none of these takes one before its node does.
+     * Returns consecutive free ports, cycling through this JVM's range. The range is below the
+     * ephemeral ports, so that no outgoing connection takes a port before its node binds it.
      */
     public static List<Integer> freePorts(int count) {
         while (true) {
@@ -106,13 +105,14 @@ public final class NodeUnderTest implements AutoCloseable {
         }
     }
 
-    /** The next line on its standard output. */
+    /** Waits for the next line of standard output. */
     public String nextLine() {
         try {
             return CompletableFuture.supplyAsync(this::readLine)
                     .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (Exception e) {
-            throw new IllegalStateException("no line came; on standard error: " + stderr(), e);
+            throw new IllegalStateException(
+                    "no line was printed; on standard error: " + stderr(), e);
         }
     }
 
@@ -133,18 +133,18 @@ public final class NodeUnderTest implements AutoCloseable {
         }
     }
 
-    /** As {@code kill -9}. */
+    /** Sends SIGKILL, and waits for the exit. */
     public void kill() {
         process.destroyForcibly();
         exitStatus();
     }
 
-    /** As {@code kill -STOP}: it stands still, and its connections stay open. */
+    /** Sends SIGSTOP. The process's connections stay open. */
     public void pause() {
         signal("-STOP");
     }
 
-    /** As {@code kill -CONT}. */
+    /** Sends SIGCONT. */
     public void resume() {
         signal("-CONT");
     }
@@ -164,7 +164,7 @@ public final class NodeUnderTest implements AutoCloseable {
         }
     }
 
-    /** As {@code kill}. */
+    /** Sends SIGTERM. */
     public void terminate() {
         process.destroy();
     }
@@ -181,7 +181,9 @@ public final class NodeUnderTest implements AutoCloseable {
         throw new IllegalStateException("the process did not end; on standard error: " + stderr());
     }
 
-    /** Adds the log to the test's own, which is printed if the test fails. */
+    /**
+     * Copies the process's standard error to the test's output, which is printed if the test fails.
+     */
     private void copyLog() {
         if (!isLogCopied && Files.exists(stderrFile)) {
             isLogCopied = true;
@@ -194,10 +196,10 @@ public final class NodeUnderTest implements AutoCloseable {
         kill();
     }
 
-    /** What Linux and the JVM say that a process holds. */
+    /** The memory and file descriptors that a process uses. */
     public record Footprint(long liveHeapMiB, long residentMiB, long descriptors) {}
 
-    /** After a full collection; mapped files are left out of what is resident. */
+    /** Measures after a full garbage collection. Resident memory excludes mapped files. */
     public Footprint footprint() throws IOException {
         Path proc = Path.of("/proc/" + process.pid());
         Process jcmd =

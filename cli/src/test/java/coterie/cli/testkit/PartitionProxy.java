@@ -15,8 +15,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /**
- * A TCP proxy on loopback before a node's peer address. It knows a caller by its handshake, so that
- * a test can cut some callers off: their connections end, and new ones get nowhere.
+ * A TCP proxy in front of a node's peer port, which simulates network partitions. It identifies the
+ * calling node from the handshake, and closes the connections of blocked callers.
  */
 final class PartitionProxy implements AutoCloseable {
 
@@ -25,12 +25,11 @@ final class PartitionProxy implements AutoCloseable {
     private final Predicate<String> isBlocked;
     private final Map<Socket, String> sockets = new ConcurrentHashMap<>();
 
-    /** In a first frame, before the cluster's and the caller's names, each behind its length. */
+    /** The bytes of the first frame that precede the length-prefixed cluster id and node id. */
     private static final int HANDSHAKE_PREFIX_BYTES = 4 + 9;
 
     /**
-     * @param targetPort the port to which it leads
-     * @param isBlocked whether the node of that name does not get through now
+     * @param isBlocked whether the node with the given id is currently blocked
      */
     PartitionProxy(int targetPort, Predicate<String> isBlocked) {
         this.targetPort = targetPort;
@@ -47,7 +46,6 @@ final class PartitionProxy implements AutoCloseable {
         return listener.getLocalPort();
     }
 
-    /** Ends the connections of those who are cut off now. */
     void closeBlockedConnections() {
         sockets.forEach((socket, caller) -> {
             if (isBlocked.test(caller)) {
@@ -90,7 +88,9 @@ final class PartitionProxy implements AutoCloseable {
         }
     }
 
-    /** Reads so much of the first frame as names the caller, and keeps it to be sent on. */
+    /**
+     * Reads the first frame up to the caller's id, and copies the consumed bytes for forwarding.
+     */
     private static String readCallerId(InputStream in, OutputStream consumed) throws IOException {
         consumed.write(in.readNBytes(HANDSHAKE_PREFIX_BYTES));
         readName(in, consumed);

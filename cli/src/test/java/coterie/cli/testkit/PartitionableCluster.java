@@ -19,10 +19,13 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Nodes in processes of their own. Each is reached by its peers over a link that can be cut. */
+/**
+ * A cluster of node processes whose peer traffic passes through proxies, so that tests can
+ * partition the network.
+ */
 public final class PartitionableCluster implements AutoCloseable {
 
-    /** More than one on any machine, so that what crosses between shards is tried everywhere. */
+    /** Always more than one, so that every machine tests cross-shard paths. */
     private static final String SHARDS = "2";
 
     private static final long TIMEOUT_MILLIS = 120_000;
@@ -47,7 +50,7 @@ public final class PartitionableCluster implements AutoCloseable {
     }
 
     /**
-     * @param initialMembers the first of the nodes; the others may join
+     * @param initialMembers how many of the nodes bootstrap the cluster; the others may join later
      * @param settings flags for each node
      */
     public PartitionableCluster(Path directory, int initialMembers, int nodes, String... settings) {
@@ -68,9 +71,9 @@ public final class PartitionableCluster implements AutoCloseable {
     }
 
     /**
-     * From its next start on the node runs other classes than these.
+     * Takes effect at the node's next start.
      *
-     * @param classPath of them, or null for these again
+     * @param classPath the class path of another version, or null for this build
      */
     public void setClassPath(int node, @Nullable String classPath) {
         if (classPath == null) {
@@ -80,7 +83,7 @@ public final class PartitionableCluster implements AutoCloseable {
         }
     }
 
-    /** From its next start on the node has these flags besides those of all. */
+    /** Sets additional flags for one node, which take effect at its next start. */
     public void setFlags(int node, String... flags) {
         nodeFlags.put(node, List.of(flags));
     }
@@ -116,12 +119,12 @@ public final class PartitionableCluster implements AutoCloseable {
         awaitServing(node);
     }
 
-    /** The process of a node, or null where it was not started, or was killed. */
+    /** Returns null if the node was not started, or was killed. */
     public @Nullable NodeUnderTest process(int node) {
         return running[node];
     }
 
-    /** Starts a founder, and waits for nothing. */
+    /** Starts an initial member without waiting for it. */
     public void launch(int node) {
         List<String> cluster = new ArrayList<>();
         for (int to = 0; to < initialMembers; to++) {
@@ -130,20 +133,20 @@ public final class PartitionableCluster implements AutoCloseable {
         running[node] = launch(id(node), node, "--cluster", String.join(",", cluster));
     }
 
-    /** Where the others find the node. */
+    /** Returns the node's advertised peer address, which is that of its proxy. */
     public String peerAddress(int node) {
         return "127.0.0.1:" + proxies[node].port();
     }
 
-    /** Has a node join through another; it may yet be rejected. */
+    /** Starts a node that joins through the contact node, without waiting for the result. */
     public NodeUnderTest join(int node, int contact, String... flags) {
         return joinAs(id(node), node, contact, flags);
     }
 
-    /** The same under another name. */
+    /** Like {@link #join}, but with the given node id. */
     public NodeUnderTest joinAs(String id, int node, int contact, String... flags) {
         List<String> options = new ArrayList<>(List.of("--advertise-peer", peerAddress(node)));
-        // A link knows members by their handshakes, and does not bring requests.
+        // Bypass the proxy, which understands only member handshakes and not join requests.
         options.addAll(List.of("--join", "127.0.0.1:" + peerPorts.get(contact)));
         options.addAll(List.of(flags));
         NodeUnderTest process = launch(id, node, options.toArray(new String[0]));
@@ -169,7 +172,7 @@ public final class PartitionableCluster implements AutoCloseable {
         assertThat(process == null ? "" : process.nextLine()).startsWith("ready ");
     }
 
-    /** As {@code kill -9}. */
+    /** Sends SIGKILL. */
     public void kill(int node) {
         NodeUnderTest process = running[node];
         if (process != null) {
@@ -178,7 +181,7 @@ public final class PartitionableCluster implements AutoCloseable {
         running[node] = null;
     }
 
-    /** Deletes all that a killed node has. */
+    /** Deletes the data directory of a killed node. */
     public void wipe(int node) {
         try (Stream<Path> files = Files.walk(dataDirectory(node))) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
@@ -189,13 +192,13 @@ public final class PartitionableCluster implements AutoCloseable {
         }
     }
 
-    /** Cuts the first nodes off from the rest. */
+    /** Partitions the network between the first {@code count} nodes and the rest. */
     public void isolateFirstNodes(int count) {
         splitIndex = count;
         Stream.of(proxies).forEach(PartitionProxy::closeBlockedConnections);
     }
 
-    /** Brings together what {@link #isolateFirstNodes} cut. */
+    /** Ends the network partition. */
     public void heal() {
         splitIndex = 0;
     }
@@ -208,12 +211,14 @@ public final class PartitionableCluster implements AutoCloseable {
         return new ApiClient(url(node));
     }
 
-    /** A document that the node gives. */
+    /** Fetches a JSON document from the node. */
     public JsonNode getJson(int node, String path) {
         return ResponseJson.parse(client(node).get(path).requireSuccess().body());
     }
 
-    /** Whether one node holds the other for reachable. */
+    /**
+     * Whether the node considers the member at index {@code other} of its member list reachable.
+     */
     public boolean considersReachable(int node, int other) {
         return getJson(node, "/v1/cluster")
                 .path("members")
@@ -222,7 +227,9 @@ public final class PartitionableCluster implements AutoCloseable {
                 .asBoolean();
     }
 
-    /** Waits until it is so. Fails after a time that no sound cluster needs. */
+    /**
+     * Polls until the condition holds. Fails after a timeout that a healthy cluster never reaches.
+     */
     public static void await(String description, BooleanSupplier condition) {
         long deadline = System.nanoTime() + TIMEOUT_MILLIS * 1_000_000;
         while (!condition.getAsBoolean()) {

@@ -3,7 +3,10 @@ package coterie.cli.testkit;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.DynamoClient;
 
-/** Tables whose partition key is {@code p}, with the index {@code by-g}. */
+/**
+ * Creates DynamoDB tables for tests. Each has the partition key {@code p}, and a global secondary
+ * index {@code by-g} on the attribute {@code g}.
+ */
 public final class TestTables {
 
     private TestTables() {}
@@ -31,7 +34,10 @@ public final class TestTables {
         return "{\"Item\":{\"p\":{\"N\":\"" + number + "\"},\"g\":{\"S\":\"café\"}}}\n";
     }
 
-    /** Counts through the index, which needs both the entries and the items. */
+    /**
+     * Counts the items by scanning the index, which checks that both the index entries and the
+     * items exist.
+     */
     public static int countItems(ApiClient api, String name) {
         return new DynamoClient(api)
                 .call("Scan", DynamoClient.object().put("TableName", name).put("IndexName", "by-g"))

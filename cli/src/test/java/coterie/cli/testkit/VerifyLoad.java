@@ -8,7 +8,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** The load of {@code verify} in the background, while a test does things to its cluster. */
+/**
+ * Runs the workload of {@code coterie verify} in the background while a test disrupts the cluster.
+ */
 public final class VerifyLoad implements AutoCloseable {
 
     private final Canary canary;
@@ -22,14 +24,14 @@ public final class VerifyLoad implements AutoCloseable {
                         () -> canary.runLoad(200, isRunning::get), Thread.ofVirtual()::start);
     }
 
-    /** Waits until some more answers are checked. */
+    /** Waits until over 100 more responses have been checked. */
     public void awaitProgress() {
         long before = canary.results().checkCount();
         PartitionableCluster.await(
-                "the load goes on", () -> canary.results().checkCount() > before + 100);
+                "the load makes progress", () -> canary.results().checkCount() > before + 100);
     }
 
-    /** Ends the load, and returns the report, which must be good. */
+    /** Returns the verification report. */
     public String stopAndAssertPassed() {
         close();
         VerificationResults results = canary.runFinalChecks(Duration.ofMinutes(2));

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Backups of nodes that serve, and what comes back of them. */
+/** Tests backing up running nodes, and restoring them. */
 @Tag("ci")
 class BackupTest {
 
@@ -52,7 +52,7 @@ class BackupTest {
             client.strongBucket("b", Codec.TEXT).put("k" + i, "s" + i).join();
         }
         client.send(
-                        Request.of("PUT", "/v1/buckets/own")
+                        Request.of("PUT", "/v1/buckets/configured")
                                 .withBody("application/json", "{\"n\":2}".getBytes(UTF_8)))
                 .join()
                 .successful();
@@ -74,7 +74,7 @@ class BackupTest {
                                     .value())
                     .contains("s" + i + "!");
         }
-        assertThat(cluster.api(0).bucketProperties("own").path("n").asInt()).isEqualTo(2);
+        assertThat(cluster.api(0).bucketProperties("configured").path("n").asInt()).isEqualTo(2);
     }
 
     private Path backUp(EmbeddedCluster cluster, int node) {
@@ -87,7 +87,7 @@ class BackupTest {
         cluster.kill(2);
         Files.move(directory.resolve("n3"), directory.resolve("lost"));
         await(
-                "n3 is out of reach",
+                "n3 is unreachable",
                 () ->
                         !cluster.api(0)
                                 .getJson("/v1/cluster")
@@ -155,7 +155,7 @@ class BackupTest {
             Path before = Files.move(backUp(cluster, 2), directory.resolve("before.zip"));
             ordinaryBucket(cluster.client()).delete(written).join();
             await(
-                    "the deletion is forgotten",
+                    "the tombstone is purged",
                     () ->
                             IntStream.range(0, 3)
                                     .allMatch(node ->
@@ -172,7 +172,7 @@ class BackupTest {
             }
 
             await(
-                    "it is judged",
+                    "restore no longer sees n3 as running",
                     () ->
                             !cluster.run(0, "restore", before, "--data", directory.resolve("n3"))
                                     .err()
@@ -202,14 +202,15 @@ class BackupTest {
             restoreWholeCluster(node, files).assertSuccess();
         }
         try (LockedDirectory old = LockedDirectory.acquire(directory.resolve("n1"));
-                LockedDirectory restored = LockedDirectory.acquire(directory.resolve("anew/n1"))) {
+                LockedDirectory restored =
+                        LockedDirectory.acquire(directory.resolve("restored/n1"))) {
             assertThat(restored.cluster())
-                    .as("by which no founder of the old list is let in")
+                    .as("the bootstrap id, which must exclude the old cluster's nodes")
                     .isNotEqualTo(old.cluster());
         }
 
         try (EmbeddedCluster cluster =
-                new EmbeddedCluster(directory.resolve("anew"), 3, fastProbes())) {
+                new EmbeddedCluster(directory.resolve("restored"), 3, fastProbes())) {
             assertTestValuesPresent(cluster);
             assertThat(TestTables.countItems(cluster.api(1), "orders")).isEqualTo(10);
             assertThat(cluster.api(0).getJson("/v1/cluster").path("cluster")).isNotEqualTo(id);
@@ -223,7 +224,7 @@ class BackupTest {
                                         "restore",
                                         "--whole-cluster",
                                         "--id=" + node,
-                                        "--data=" + directory.resolve("anew").resolve(node)),
+                                        "--data=" + directory.resolve("restored").resolve(node)),
                                 files.stream())
                         .toArray(String[]::new));
     }
@@ -249,7 +250,7 @@ class BackupTest {
                                                 List.of(Files.write(file, corrupt).toString()))
                                         .err())
                         .contains("is not a complete backup");
-                assertThat(directory.resolve("anew")).doesNotExist();
+                assertThat(directory.resolve("restored")).doesNotExist();
             }
         }
     }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whom {@code export-all} takes for a member of the cluster that it was given. */
+/** Tests how {@code export-all} checks that a member's address belongs to the same cluster. */
 class ExportClusterIdTest {
 
     @TempDir private Path directory;
@@ -31,9 +31,9 @@ class ExportClusterIdTest {
     }
 
     /**
-     * Starts a node without buckets, and returns its address.
+     * Starts a mock node without buckets, and returns its address.
      *
-     * @param clusterId of its cluster, by how often it has been asked before
+     * @param clusterId maps the number of earlier requests to the cluster id to report
      * @param member the address of n2, or empty if this node is n2
      */
     private String startMockNode(IntFunction<String> clusterId, String member) throws IOException {
@@ -68,29 +68,32 @@ class ExportClusterIdTest {
 
     private void assertExportUsesFinalClusterId(String address) throws IOException {
         assertThat(exportAll(address).err()).contains("exported all");
-        assertThat(Objects.requireNonNull(ExportIndex.load(directory)).cluster()).isEqualTo("own");
+        assertThat(Objects.requireNonNull(ExportIndex.load(directory)).cluster())
+                .isEqualTo("unique-id");
     }
 
     @Test
     void exportSucceedsWhenMemberLearnsClusterIdLate() throws IOException {
-        String member = startMockNode(requestCount -> requestCount < 3 ? "founding" : "own", "");
+        String member =
+                startMockNode(requestCount -> requestCount < 3 ? "bootstrap-id" : "unique-id", "");
 
-        assertExportUsesFinalClusterId(startMockNode(_ -> "own", member));
+        assertExportUsesFinalClusterId(startMockNode(_ -> "unique-id", member));
     }
 
     @Test
     void exportSucceedsWhenContactNodeLearnsClusterIdLate() throws IOException {
-        String member = startMockNode(_ -> "own", "");
+        String member = startMockNode(_ -> "unique-id", "");
 
         assertExportUsesFinalClusterId(
-                startMockNode(requestCount -> requestCount < 4 ? "founding" : "own", member));
+                startMockNode(
+                        requestCount -> requestCount < 4 ? "bootstrap-id" : "unique-id", member));
     }
 
     @Test
     void addressOfAnotherClusterIsReportedAndNothingIsWritten() throws IOException {
         String foreignNode = startMockNode(_ -> "other", "");
 
-        CliResult result = exportAll(startMockNode(_ -> "own", foreignNode));
+        CliResult result = exportAll(startMockNode(_ -> "unique-id", foreignNode));
 
         assertThat(result.status()).isEqualTo(1);
         assertThat(result.err()).contains(foreignNode + " belongs to another cluster");

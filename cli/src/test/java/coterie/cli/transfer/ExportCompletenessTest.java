@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A backup or export that succeeds is complete, or says what it lacks. */
+/** Tests that a successful backup or export is complete, or reports its omissions. */
 @Tag("ci")
 class ExportCompletenessTest {
 
@@ -242,7 +242,7 @@ class ExportCompletenessTest {
         try (EmbeddedCluster cluster = cluster("three", 3)) {
             setProperties(cluster, "single?forget=earlier-n", "{\"n\":1}");
             await(
-                    "all know it",
+                    "n3 has the bucket's properties",
                     () -> cluster.api(2).bucketProperties("single").path("n").asInt() == 1);
             IntStream.range(0, 20)
                     .forEach(i -> cluster.run(0, "put", "single", "k" + i, "v").assertSuccess());

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What goes out of a bucket comes in again as it was. */
+/** Tests that export followed by import preserves keys and values exactly. */
 class ExportImportTest {
 
     private static final List<Charset> CHARSETS = List.copyOf(Charset.availableCharsets().values());
@@ -84,8 +84,8 @@ class ExportImportTest {
         cluster.stop();
     }
 
-    /** A value with its type; without bytes a delete. */
-    @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+    /** A value and its content type. Null bytes mean a delete. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     private record TestValue(String type, byte @Nullable [] bytes) {
         @Override
         public String toString() {
@@ -117,8 +117,8 @@ class ExportImportTest {
         }
     }
 
-    /** A key, and what is written to it side by side. */
-    @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+    /** A key and the values that are written to it as siblings. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Entry(byte[] key, List<TestValue> values) {
         @Override
         public String toString() {
@@ -159,7 +159,7 @@ class ExportImportTest {
         return CliResult.run(withUrl.toArray(String[]::new));
     }
 
-    /** What a key holds, without what is new in each place. */
+    /** Returns a key's siblings without their dots and write times, which an import changes. */
     private static List<String> siblings(String bucket, byte[] key) {
         Map<String, String> headers = Map.of("Accept", ApiClient.OBJECT_DOCUMENT_TYPE);
         JsonNode document =

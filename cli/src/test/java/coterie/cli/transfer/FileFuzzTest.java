@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever an operator's file holds is taken, or rejected in words. */
+/** Tests that any input file is either accepted or rejected with a proper error message. */
 @Tag("fuzzing")
 class FileFuzzTest {
 

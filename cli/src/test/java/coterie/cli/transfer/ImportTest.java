@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What becomes of a file's records, run against a cluster of three nodes in this process. They
- * repair nothing of their own accord.
+ * Tests imports into an in-process cluster of three nodes, with hints and anti-entropy repair
+ * disabled.
  */
 class ImportTest {
 
@@ -131,7 +131,7 @@ class ImportTest {
         assertThat(stopped.err()).contains("key-too-long: ", "(line 2)");
         assertThat(run("keys", "stopped").out()).isEqualTo("first\n");
 
-        CliResult continued = importText("goes-on", lines, "--key-field", "id", "--continue");
+        CliResult continued = importText("continued", lines, "--key-field", "id", "--continue");
         assertThat(continued.status()).isEqualTo(1);
         assertThat(continued.err().lines().sorted())
                 .hasSize(4)
@@ -147,7 +147,7 @@ class ImportTest {
                                 assertThat(line)
                                         .startsWith("refused key-too-long: ")
                                         .endsWith("(line 2)"));
-        assertThat(run("keys", "goes-on").out()).isEqualTo("first\nlast\n");
+        assertThat(run("keys", "continued").out()).isEqualTo("first\nlast\n");
     }
 
     @Test

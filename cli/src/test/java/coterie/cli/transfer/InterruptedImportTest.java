@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An import that ends before all is stored, against a node that is none. */
+/** Tests imports that end prematurely, against a mock node. */
 @Timeout(60)
 @Tag("ci")
 class InterruptedImportTest {
@@ -38,7 +38,7 @@ class InterruptedImportTest {
         return new String[] {"import", "b", file.toString(), "--key-field", "id", "--url", url};
     }
 
-    /** A node that has nothing, and does something else before it says so. */
+    /** Starts a mock node without keys, which runs the callback before each response. */
     private static HttpServer mockNode(Runnable beforeResponse) throws IOException {
         HttpServer node = HttpServer.create(ANY_PORT, 0);
         node.createContext(
@@ -104,7 +104,7 @@ class InterruptedImportTest {
         }
     }
 
-    /** Says so much to each request, and hangs up. */
+    /** Sends the partial response to each request, and closes the connection. */
     private static void respond(ServerSocket node, String partialResponse) {
         while (true) {
             try (Socket client = node.accept()) {

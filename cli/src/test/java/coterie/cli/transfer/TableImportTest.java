@@ -109,8 +109,8 @@ class TableImportTest {
 
     @Test
     void incompleteExportDownloadIsRejected() throws IOException {
-        TestTables.create(api, "cut", 0);
-        Function<Path, CliResult> runImport = path -> run("import", "--table", "cut", path);
+        TestTables.create(api, "truncated", 0);
+        Function<Path, CliResult> runImport = path -> run("import", "--table", "truncated", path);
         writeExportFile("a", lines(0, 2));
         Path second = writeExportFile("b", lines(2, 5));
         Path manifest = directory.resolve("id/manifest-files.json");

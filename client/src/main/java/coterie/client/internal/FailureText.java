@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FailureText {
 
-    // The commands add advice to a description that contains one of these phrases.
+    // The CLI adds advice to a description that contains one of these phrases.
     public static final String UNTRUSTED_CA = "not issued by a trusted CA";
     public static final String CLIENT_CERTIFICATE = "a client certificate";
 

@@ -34,9 +34,7 @@ public record DurableState(
         implements LogState {
 
     /**
-     * Copies.
-     *
-     * @throws IllegalArgumentException where the incarnation is none
+     * @throws IllegalArgumentException if the incarnation is {@link Voters#UNKNOWN_INCARNATION}
      */
     public DurableState {
         if (incarnation == Voters.UNKNOWN_INCARNATION) {
@@ -47,15 +45,14 @@ public record DurableState(
         entries = Collections.unmodifiableSortedMap(new TreeMap<>(entries));
     }
 
-    /** A new acceptor's incarnation. */
     public static long newIncarnation(RandomGenerator random) {
         long incarnation = random.nextLong();
         return incarnation == Voters.UNKNOWN_INCARNATION ? newIncarnation(random) : incarnation;
     }
 
     /**
-     * That of a node which has cast no vote yet and knows what the snapshot says: a founder's, or,
-     * with {@link Snapshot#EMPTY}, that of one that learns of the log from whomever it asks.
+     * Returns the state of a node that has never voted. An initial member passes the bootstrap
+     * snapshot. A joining node passes {@link Snapshot#EMPTY}, and fetches the log from a peer.
      */
     public static DurableState fresh(Snapshot snapshot, long incarnation) {
         return new DurableState(

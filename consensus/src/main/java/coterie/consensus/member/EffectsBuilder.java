@@ -8,7 +8,7 @@ import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects the effects of one input. */
+/** Collects the {@link Effects} of handling one message, tick or proposal. */
 public final class EffectsBuilder {
 
     private final long nowNanos;
@@ -21,7 +21,7 @@ public final class EffectsBuilder {
         this.nowNanos = nowNanos;
     }
 
-    /** When it is. */
+    /** Returns the time of the input that is being handled. */
     public long nowNanos() {
         return nowNanos;
     }

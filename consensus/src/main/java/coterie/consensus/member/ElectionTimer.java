@@ -29,7 +29,7 @@ public final class ElectionTimer {
                 nowNanos + heartbeatWaitNanos + random.nextLong(settings.electionTimeoutNanos());
     }
 
-    /** A leader spoke, in a ballot that was not rejected. */
+    /** Records a message from a leader whose ballot was not rejected. */
     public void onLeaderMessage(NodeId node, long nowNanos) {
         leader = node;
         lastLeaderContactNanos = nowNanos;
@@ -38,9 +38,9 @@ public final class ElectionTimer {
     }
 
     /**
-     * Somebody says that the node leads. That counts where nothing is known; and a voter's word,
-     * which hears the leader all the time, where it is the leader itself or this node has heard
-     * none for long.
+     * Handles a peer's report that {@code node} is the leader. Any report is accepted if no leader
+     * is known. Voters receive the leader's heartbeats, so a voter's report is also accepted if it
+     * names the voter itself, or if this node has had no recent leader contact.
      */
     void onLeaderReported(NodeId node, NodeId reporter, boolean isReporterVoter, long nowNanos) {
         boolean isLeaderSilent = nowNanos - lastLeaderContactNanos >= settings.pollNanos();
@@ -51,7 +51,7 @@ public final class ElectionTimer {
         }
     }
 
-    /** Somebody may be about to lead. */
+    /** Restarts the election timeout, to give another leader or candidate time. */
     public void postpone(long nowNanos) {
         electionDueNanos =
                 nowNanos
@@ -59,35 +59,41 @@ public final class ElectionTimer {
                         + random.nextLong(settings.electionTimeoutNanos());
     }
 
-    /** This node tried to lead, or led, and has lost. */
+    /**
+     * Schedules a retry with exponential backoff, after this node lost an election or its
+     * leadership.
+     */
     public void backOff(long nowNanos) {
         leader = null;
         int doublings = Math.min(failures++, LogSettings.MAX_BACKOFF_DOUBLINGS);
         electionDueNanos = nowNanos + 1 + random.nextLong(settings.backoffNanos() << doublings);
     }
 
-    /** Somebody else has won: this node waits to hear from it. */
+    /**
+     * Another node has taken over, so this node waits a full election timeout for its first
+     * message.
+     */
     public void onPreempted(long nowNanos) {
         leader = null;
         postpone(nowNanos);
     }
 
-    /** Whether nobody has led for so long that this node may try. */
+    /** Whether the timeout has expired, so that this node may campaign. */
     public boolean isDue(long nowNanos) {
         return nowNanos - electionDueNanos >= 0;
     }
 
-    /** How often it has failed since it last heard of a leader. */
+    /** Returns the number of backoffs since the last message from a leader. */
     int failures() {
         return failures;
     }
 
-    /** When a leader was last heard, or this node started. */
+    /** Returns the time of the last leader contact, or this node's start time if there was none. */
     long lastLeaderContactNanos() {
         return lastLeaderContactNanos;
     }
 
-    /** Who leads, or null if nobody was heard for longer than anybody may be silent. */
+    /** Returns the presumed leader, or null if there is none or the last contact is too old. */
     public @Nullable NodeId leader(long nowNanos) {
         long staleAfterNanos =
                 Math.max(2 * settings.electionTimeoutNanos(), 3 * settings.pollNanos());

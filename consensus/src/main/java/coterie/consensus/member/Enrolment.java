@@ -10,32 +10,29 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The handshake that allows an initial member to vote in slot 1, before the log can define which
- * acceptors count.
+ * The handshake that allows an initial member to vote in slot 1, before the log can define whose
+ * votes count.
  *
- * <p>An initial member with an empty disk cannot tell a first start from a lost disk, and thus a
- * lost vote. Before it votes, it therefore asks the other initial members whether they have seen it
- * under another incarnation. Each of them persists the first incarnation that it sees, and returns
- * that one. The member may vote once enough of them return its current incarnation. From slot 2 on
- * the log decides, because the entry in slot 1 lists the incarnations that count.
+ * <p>An initial member with an empty disk does not know whether it is starting for the first time,
+ * or has lost its disk and with it a vote. Before it votes, it therefore asks the other initial
+ * members whether they have seen it under another incarnation (the random id of its disk). Each of
+ * them persists the first incarnation that it sees, and always replies with that one. The member
+ * may vote once enough replies match its current incarnation. Later slots need no handshake,
+ * because the entry in slot 1 lists the admitted incarnations.
  */
 public final class Enrolment {
 
     /*
-     * Enough are three quarters of the n-1 others, rounded up.
-     *
-     * No two incarnations of a founder may both vote in slot 1 as long as fewer than a majority of
-     * the founders have lost their disks. Suppose two of them were let in, each by its set of at
-     * least 3(n-1)/4 others. At least (n-1)/2 are in both sets; each of those has noted the first
-     * incarnation and later answered with the second, so it has lost its disk in between. With the
-     * founder itself that makes (n-1)/2 + 1 which have, a majority.
-     *
-     * Fewer would not do. Among three, let n1 and n2 choose while n3 has never been up. Then n2
-     * loses its disk and n1 goes away. To n2 and n3 this looks exactly as if n1 had never been up,
-     * and they would choose again. So all of three, four of five or six of seven founders must have
-     * met once before a log can begin.
-     *
-     * Whoever has learned slot 1 answers with what was chosen there, and notes nothing more.
+     * A member needs confirmations from three quarters of the other n-1 initial members, rounded
+     * up. This ensures that two incarnations of one member cannot both vote in slot 1, unless a
+     * majority of the initial members lose their disks. Proof: suppose that both enrolled, each
+     * confirmed by at least 3(n-1)/4 peers. At least (n-1)/2 peers confirmed both, so each of those
+     * lost its disk in between. Together with the member itself, that is (n-1)/2 + 1 lost disks, a
+     * majority. A lower threshold is unsafe. With three members, suppose that n1 and n2 choose an
+     * entry before n3 first starts. Then n2 loses its disk and n1 goes down. To n2 and n3, it looks
+     * as if n1 never started, so they would choose a second entry. Therefore 3 of 3, 4 of 5 or 6 of
+     * 7 initial members must connect once before the log can start. A node that has learned slot 1
+     * replies with the chosen entry, and records no more incarnations.
      */
 
     private final NodeId self;
@@ -58,14 +55,14 @@ public final class Enrolment {
         this.nextRetryNanos = nowNanos;
     }
 
-    /** How many of the others must have met a founder under no other incarnation. */
+    /** Returns the number of other initial members that must confirm a member's incarnation. */
     public static int requiredConfirmations(int initialMemberCount) {
         return (3 * (initialMemberCount - 1) + 3) / 4;
     }
 
     /**
-     * Under which incarnation another founder spoke last; {@link Voters#UNKNOWN_INCARNATION} if it
-     * did not.
+     * Returns the last known incarnation of another initial member, or {@link
+     * Voters#UNKNOWN_INCARNATION}.
      */
     public long incarnationOf(NodeId initialMember) {
         return latestIncarnations.getOrDefault(
@@ -73,19 +70,23 @@ public final class Enrolment {
                 firstIncarnations.getOrDefault(initialMember, Voters.UNKNOWN_INCARNATION));
     }
 
-    /** Whether this node is a voter of the next slot, and its acceptor the one that counts. */
+    /**
+     * Whether this node is a voter of the next slot, and its current incarnation is enrolled or
+     * admitted.
+     */
     public boolean canVote() {
         return isBootstrapping() ? enrolled : log.voters().admits(self, state.incarnation());
     }
 
-    /** Whether this is the one incarnation of a founder that was let in. */
+    /** Whether enough initial members have confirmed this node's incarnation. */
     public boolean isEnrolled() {
         return enrolled;
     }
 
     /**
-     * The only incarnation of a founder that can ever be let in, where that takes this node's note;
-     * else {@link Voters#UNKNOWN_INCARNATION}.
+     * If enrolment needs a confirmation from every peer, a member can only enrol under the
+     * incarnation that this node recorded first. Returns that incarnation if this node is enrolled
+     * and still bootstrapping, and otherwise {@link Voters#UNKNOWN_INCARNATION}.
      */
     public long onlyPossibleIncarnationOf(NodeId initialMember) {
         int initialMemberCount = log.voters().size();
@@ -100,7 +101,7 @@ public final class Enrolment {
         return log.voters().contains(self) && log.voters().isBootstrapping();
     }
 
-    /** Asks those that have not answered yet. */
+    /** Resends the request to the initial members that have not confirmed yet. */
     void tick(EffectsBuilder effects) {
         if (!enrolled && isBootstrapping() && effects.nowNanos() - nextRetryNanos >= 0) {
             nextRetryNanos = effects.nowNanos() + settings.retryNanos();
@@ -115,7 +116,6 @@ public final class Enrolment {
         }
     }
 
-    /** Another founder asks. */
     void onEnrolRequest(NodeId initialMember, Enrol request, EffectsBuilder effects) {
         if (!isBootstrapping() || !log.voters().contains(initialMember)) {
             effects.recordEvent(LogEvent.NOT_A_VOTER);
@@ -130,7 +130,6 @@ public final class Enrolment {
                         state.incarnation()));
     }
 
-    /** Another founder answers. */
     void onEnrolReply(NodeId initialMember, Enrolled reply, EffectsBuilder effects) {
         if (!isBootstrapping() || !log.voters().contains(initialMember)) {
             effects.recordEvent(LogEvent.STALE_ANSWER);

@@ -27,7 +27,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Learner {
 
-    /** How many of those it has asked it may ask again although it knows no reason to. */
+    /**
+     * The maximum number of earlier catch-up peers to remember. They can be polled even if they are
+     * not known to be members.
+     */
     private static final int MAX_EARLIER_CATCH_UP_PEERS = 8;
 
     private final NodeId self;
@@ -85,7 +88,7 @@ public final class Learner {
         return learned;
     }
 
-    /** This was chosen in the next slot. */
+    /** Applies and persists the entry that was chosen in the next slot. */
     public void learn(Entry entry, EffectsBuilder effects) {
         LogNotification.Learned learned = append(entry);
         effects.persist(new StateWrite.Chosen(learned.slot(), entry));
@@ -103,7 +106,7 @@ public final class Learner {
         proposals.onLearned(learned, effects);
     }
 
-    /** Who is to hear of what was chosen: all others. */
+    /** Returns all other members and voters, which must be notified of chosen entries. */
     public SortedSet<NodeId> peers() {
         SortedSet<NodeId> peers = new TreeSet<>(log.voters().nodes());
         if (!generation.equals(Generation.NONE)) {
@@ -114,8 +117,8 @@ public final class Learner {
     }
 
     /**
-     * Tells the members that do not vote that this node leads now. Voters hear its heartbeats;
-     * others would go on asking its predecessor for their leases until these have run out.
+     * Notifies non-voters that this node is the new leader. They receive no heartbeats, and would
+     * otherwise send lease renewals to the previous leader until their leases expire.
      */
     public void announceLeadership(EffectsBuilder effects) {
         SortedSet<NodeId> nonVoters = peers();
@@ -125,7 +128,7 @@ public final class Learner {
                 new Entries(generation, log.nextSlot(), List.of(), log.nextSlot(), self));
     }
 
-    /** The one who got it chosen says so. */
+    /** Handles a proposer's announcement that an entry was chosen. */
     public void onChosen(NodeId proposer, LogSlot slot, Entry entry, EffectsBuilder effects) {
         if (log.nextSlot().isBefore(slot)) {
             catchUp(proposer, effects);
@@ -139,7 +142,10 @@ public final class Learner {
         }
     }
 
-    /** This was chosen in that slot, which may have been learned from another member already. */
+    /**
+     * Learns a chosen entry if it is for the next slot, or checks it against the log if its slot is
+     * already learned.
+     */
     public void learnAt(LogSlot slot, Entry entry, EffectsBuilder effects) {
         if (slot.isBefore(log.nextSlot())) {
             requireSameEntry(slot, entry);
@@ -148,13 +154,14 @@ public final class Learner {
         }
     }
 
-    /** All that it has learned. */
+    /** Returns a snapshot of all learned entries. */
     public Snapshot snapshot() {
         return log.snapshot(log.nextSlot().plus(-1), stateMachine.snapshot());
     }
 
     /**
-     * @throws IllegalStateException where another entry was learned: two were chosen in one slot
+     * @throws IllegalStateException if a different entry was learned in the slot, which violates
+     *     consensus safety
      */
     private void requireSameEntry(LogSlot slot, Entry entry) {
         Entry learnedEntry = log.entryAt(slot);
@@ -164,7 +171,9 @@ public final class Learner {
         }
     }
 
-    /** Asks somebody for what it has missed, unless an answer is being waited for. */
+    /**
+     * Requests missing entries from the peer, unless a recent request is still awaiting its reply.
+     */
     public void catchUp(NodeId peer, EffectsBuilder effects) {
         if (earlierCatchUpPeers.size() >= MAX_EARLIER_CATCH_UP_PEERS
                 && !earlierCatchUpPeers.contains(peer)) {
@@ -178,12 +187,14 @@ public final class Learner {
         }
     }
 
-    /** Whether an answer of this one is being waited for. */
     boolean isCatchingUpFrom(NodeId peer) {
         return peer.equals(catchUpPeer);
     }
 
-    /** Answers one who is behind, or may be. */
+    /**
+     * Sends the peer a batch of entries starting at {@code from}, or the snapshot if they have been
+     * truncated.
+     */
     public void sendMissingEntries(
             NodeId peer, LogSlot from, @Nullable NodeId leader, EffectsBuilder effects) {
         if (log.nextSlot().isBefore(from)) {
@@ -198,7 +209,6 @@ public final class Learner {
         }
     }
 
-    /** Somebody tells what it has missed. */
     void onEntries(NodeId peer, Entries message, EffectsBuilder effects) {
         boolean wasRequested = peer.equals(catchUpPeer);
         if (!wasRequested && !peers().contains(peer)) {
@@ -225,7 +235,6 @@ public final class Learner {
         }
     }
 
-    /** Somebody tells all that came before the entries that it has kept. */
     void onInstall(NodeId peer, Install message, EffectsBuilder effects) {
         if (!peer.equals(catchUpPeer) && !peers().contains(peer)) {
             effects.recordEvent(LogEvent.NOT_A_VOTER);
@@ -238,7 +247,7 @@ public final class Learner {
     }
 
     /**
-     * Takes a snapshot if it tells of more than this node has learned, and returns whether it does.
+     * Installs the snapshot if it is ahead of the local log, and returns whether it was installed.
      */
     public boolean installIfNewer(Snapshot snapshot, EffectsBuilder effects) {
         boolean isAhead = !snapshot.slot().isBefore(log.nextSlot());
@@ -254,7 +263,10 @@ public final class Learner {
         return isAhead;
     }
 
-    /** Asks somebody, the leader every other time, if nothing was heard for long. */
+    /**
+     * Polls for missed entries if the leader has been silent. Half of the polls go to the leader,
+     * and the rest to a random peer.
+     */
     void tick(@Nullable NodeId leader, EffectsBuilder effects) {
         if (effects.nowNanos() - nextPollNanos < 0) {
             return;

@@ -29,7 +29,7 @@ public final class Log {
     private Voters voters = Voters.EMPTY;
     private LogSlot votersSince = LogSlot.FIRST;
 
-    /** One that knows of nothing. */
+    /** Creates an empty log. */
     public Log() {}
 
     /** The first slot that has not been learned. */
@@ -37,12 +37,12 @@ public final class Log {
         return nextSlot;
     }
 
-    /** Those who vote in the next slot. */
+    /** Returns the voters of the next slot. */
     public Voters voters() {
         return voters;
     }
 
-    /** The first slot of which it is known that they vote in it, and in all between. */
+    /** Returns the earliest slot since which the voters are known to be unchanged. */
     public LogSlot votersSince() {
         return votersSince;
     }
@@ -52,7 +52,7 @@ public final class Log {
         return snapshot;
     }
 
-    /** What was chosen in the next slot. */
+    /** Appends the entry that was chosen in the next slot. */
     public LogNotification.Learned append(Entry entry) {
         LogSlot slot = nextSlot;
         boolean effective = isEffective(entry);
@@ -68,7 +68,7 @@ public final class Log {
         return new LogNotification.Learned(slot, entry, effective);
     }
 
-    /** Whether it would have an effect in the next slot. */
+    /** Whether the entry would take effect if it were chosen in the next slot. */
     public boolean isEffective(Entry entry) {
         ProposalId id = entry.id();
         boolean isWithinWindow =
@@ -90,7 +90,7 @@ public final class Log {
         }
     }
 
-    /** Begins with that snapshot in place of all it held. */
+    /** Replaces the entire log with the snapshot. */
     public void install(Snapshot newSnapshot) {
         entries.clear();
         recentProposals.clear();
@@ -102,46 +102,49 @@ public final class Log {
         newSnapshot.recentProposals().forEach(this::addRecentProposal);
     }
 
-    /** Entries from before the snapshot, kept for members that are a little behind. */
+    /** Adds entries that the snapshot already covers, to serve members that lag slightly. */
     public void retainEarlierEntries(SortedMap<LogSlot, Entry> earlierEntries) {
         entries.putAll(earlierEntries);
     }
 
-    /** All that it says, in place of its entries, given what the commands have come to. */
+    /** Creates a snapshot of the log with the given state of the state machine. */
     public Snapshot snapshot(LogSlot slot, Bytes state) {
         return new Snapshot(snapshot.generation(), slot, voters, List.copyOf(recentInOrder), state);
     }
 
-    /** Puts a newer snapshot in the last one's place, and drops the entries before a slot. */
+    /** Replaces the snapshot, and drops the entries before {@code firstRetainedSlot}. */
     public void truncate(Snapshot newSnapshot, LogSlot firstRetainedSlot) {
         snapshot = newSnapshot;
         entries.headMap(firstRetainedSlot).clear();
     }
 
-    /** How many entries it holds. */
+    /** Returns the number of retained entries. */
     public int size() {
         return entries.size();
     }
 
-    /** What was chosen in that slot, unless it has been truncated or not been learned. */
+    /** Returns the slot's entry, or null if it has been truncated or not yet learned. */
     public @Nullable Entry entryAt(LogSlot slot) {
         return entries.get(slot);
     }
 
-    /** What became of a proposal, if it was chosen lately. */
+    /** Returns the result of a recently chosen proposal, or null. */
     public Snapshot.@Nullable Chosen findChosen(ProposalId id) {
         return recentProposals.get(id);
     }
 
     /**
-     * Whether {@link #findChosen} knows of every slot in which this proposal can have counted so
-     * far.
+     * Whether {@link #findChosen} still covers every slot in which the proposal could have taken
+     * effect.
      */
     public boolean hasCompleteHistoryFor(ProposalId id) {
         return !id.createdAfter().plus(ProposalId.WINDOW_SLOTS + 1).isBefore(nextSlot);
     }
 
-    /** Entries from that slot on, at least one if there is one. */
+    /**
+     * Returns up to {@code maxBytes} of entries, starting at the slot. The first entry is included
+     * whatever its size.
+     */
     public List<Entry> batch(LogSlot from, int maxBytes) {
         List<Entry> batch = new ArrayList<>();
         long bytes = 0;

@@ -1,51 +1,63 @@
 package coterie.consensus.member;
 
-/** The rare events of the log that are counted. Each is covered by a test. */
+/** The rare events of the replicated log. They are counted, and their names appear in metrics. */
 public enum LogEvent {
-    /** A message of another generation was not listened to. */
+    /** A message from another generation was ignored. */
     OTHER_GENERATION,
-    /** A request or an answer came from a node that is no voter. */
+    /** A request or reply came from a node that is not a voter. */
     NOT_A_VOTER,
     /** A vote came from an acceptor that has not been admitted. */
     UNADMITTED_VOTE,
-    /** A ballot was not its sender's, or not one that this node ever used. */
+    /**
+     * A request used another node's ballot, or a reply referred to a ballot that this node never
+     * used.
+     */
     FORGED_BALLOT,
-    /** An answer was about a slot that this node has not come to. */
+    /** A reply referred to a slot that this node has not reached. */
     IMPOSSIBLE_SLOT,
-    /** An answer came to a request that is over: late, or a second time. */
+    /** A reply was late or a duplicate. */
     STALE_ANSWER,
-    /** Somebody proposed in the name of another. */
+    /** A node sent a proposal with another node's id. */
     FORGED_PROPOSAL,
-    /** A proposal was turned away: too many are waiting. */
+    /** A proposal was rejected because too many are pending. */
     PROPOSALS_FULL,
-    /** A lower ballot was rejected. */
+    /** A ballot was rejected because a higher one had been promised. */
     BALLOT_REFUSED,
-    /** This node was told of a higher ballot, and gave its own up. */
+    /**
+     * This node stopped leading or campaigning, because it saw a higher ballot or can no longer
+     * vote.
+     */
     STEPPED_DOWN,
-    /** This node led and has not heard from a majority for too long. */
+    /** This node stepped down as leader because a majority stopped responding. */
     MAJORITY_LOST,
-    /** A majority did not answer a new ballot in time. */
+    /** A majority did not promise a new ballot in time. */
     CAMPAIGN_FAILED,
-    /** This node leads. */
+    /** This node became the leader. */
     ELECTED,
-    /** A new proposer found an entry accepted that may have been chosen, and proposed it again. */
+    /** A new leader found an accepted entry that may have been chosen, and proposed it again. */
     ENTRY_ADOPTED,
     /** The voters changed, or the log grew, and a proposer had to ask for promises again. */
     PREPARED_ANEW,
-    /** An entry was chosen that has no effect: a second time, too late, or on other voters. */
+    /**
+     * A chosen entry had no effect: it was a duplicate, was chosen too late, or was based on
+     * outdated voters.
+     */
     ENTRY_VOID,
-    /** This node was behind and asked for entries. */
+    /** This node caught up by receiving entries from a peer. */
     CAUGHT_UP_BY_ENTRIES,
-    /** This node was so far behind that it got a snapshot. */
+    /** This node caught up by installing a peer's snapshot. */
     CAUGHT_UP_BY_SNAPSHOT,
-    /** The log's entries were replaced by a snapshot, all but the last ones. */
+    /** A snapshot replaced all but the most recent entries. */
     LOG_TRUNCATED,
-    /** A founder may vote: enough others know it. */
+    /** This initial member may vote, because enough peers confirmed its incarnation. */
     ENROLLED,
-    /** A founder was met under another incarnation before: it has lost its disk. */
+    /**
+     * An initial member presented a different incarnation than before, which means that it lost its
+     * disk.
+     */
     ENROLMENT_REFUSED,
     /** A voter asked to be admitted under its new incarnation. */
     ADMISSION_ASKED,
-    /** This node learned that the cluster goes on in a new generation, and follows. */
+    /** This node switched to a newer generation that a forced recovery had started. */
     GENERATION_ADOPTED
 }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogNode implements ReplicatedLog {
 
-    /** It is told the time so many times while an answer is awaited. */
+    /** The number of ticks in each retry interval. */
     private static final int TICKS_PER_RETRY = 4;
 
     private final Voter.Protocol protocol;
@@ -39,11 +39,11 @@ public final class LogNode implements ReplicatedLog {
     private boolean mayHaveLostVotes;
 
     /**
-     * Starts, and brings the state machine to where the log ends.
+     * Creates the node, and replays the stored log into the state machine.
      *
-     * @param state what the disk holds, or a new one that has been stored there
-     * @param stateMachine given the log's snapshot and entries at once, unless the node has yet to
-     *     join
+     * @param state the state read from disk, or a new state that has already been persisted
+     * @param stateMachine receives the log's snapshot and entries immediately, unless the node is
+     *     still joining
      */
     public LogNode(
             Voter.Protocol protocol,
@@ -86,7 +86,7 @@ public final class LogNode implements ReplicatedLog {
         }
     }
 
-    /** The cluster lives on without this node: it asks for what the cluster says now. */
+    /** Requests the newer generation's snapshot, and adopts it when it arrives. */
     private void onNewerGeneration(NodeId from, LogMessage message, EffectsBuilder effects) {
         if (message instanceof Install install && participant.learner().isCatchingUpFrom(from)) {
             adoptGeneration(from, install, effects);
@@ -103,7 +103,7 @@ public final class LogNode implements ReplicatedLog {
         effects.send(from, reply);
     }
 
-    /** What its acceptor promised in the old generation means nothing in the new one. */
+    /** Restarts from the snapshot. Promises and votes from the old generation do not carry over. */
     private void adoptGeneration(NodeId from, Install install, EffectsBuilder effects) {
         if (!isJoining()) {
             effects.recordEvent(LogEvent.GENERATION_ADOPTED);
@@ -131,9 +131,10 @@ public final class LogNode implements ReplicatedLog {
     }
 
     /**
-     * Takes another acceptor, if this one may have forgotten what it promised. A voter that is the
-     * only one has nobody who could admit another, and has promised nothing to anybody else. But
-     * what it knows may be from before the others became voters.
+     * Builds the effects, after restarting under a new incarnation if votes may have been lost. A
+     * sole voter defers the restart: no other voter could admit it, and it has made no promises to
+     * other nodes. Its list of voters may be outdated, though, so the check is repeated after every
+     * input.
      */
     private Effects finishInput(EffectsBuilder effects) {
         if (mayHaveLostVotes && voters().size() > 1) {
@@ -195,17 +196,16 @@ public final class LogNode implements ReplicatedLog {
     @Override
     public Snapshot snapshot() {
         if (isJoining()) {
-            throw new IllegalStateException("no log is known yet");
+            throw new IllegalStateException("this node has not received the log yet");
         }
         return participant.learner().snapshot();
     }
 
-    /** Whether it has yet to hear of a log. */
+    /** Whether this node has not received the log yet. */
     public boolean isJoining() {
         return generation().equals(Generation.NONE);
     }
 
-    /** Which life of the log it takes part in. */
     public Generation generation() {
         return participant.generation();
     }
@@ -230,12 +230,14 @@ public final class LogNode implements ReplicatedLog {
         return participant.leader(nowNanos);
     }
 
-    /** Whether this node leads, as far as it knows. */
+    /** Whether this node believes that it is the leader. */
     public boolean isLeading() {
         return voter().isLeading();
     }
 
-    /** Its part in deciding; another one with each generation and incarnation. */
+    /**
+     * Returns the current voter, which is replaced whenever the generation or incarnation changes.
+     */
     public Voter voter() {
         return participant.voter();
     }

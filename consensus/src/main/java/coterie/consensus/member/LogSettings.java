@@ -27,12 +27,11 @@ public record LogSettings(
         int batchBytes,
         int maxPendingProposals) {
 
-    /** How often the wait after a failure doubles. */
     public static final int MAX_BACKOFF_DOUBLINGS = 5;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    /** Good for nodes within some milliseconds of each other. */
+    /** Suitable for network latencies of a few milliseconds. */
     public static final LogSettings DEFAULT =
             new LogSettings(
                     200 * NANOS_PER_MILLI,
@@ -45,8 +44,8 @@ public record LogSettings(
                     1_024);
 
     /**
-     * @throws IllegalArgumentException where a time or limit is not above 0, or silence is no
-     *     longer than two heartbeats
+     * @throws IllegalArgumentException if a duration or limit is not positive, or the election
+     *     timeout is shorter than two heartbeat intervals
      */
     public LogSettings {
         long shortestNanos =
@@ -55,10 +54,11 @@ public record LogSettings(
                 || retainedEntries <= 0
                 || batchBytes <= 0
                 || maxPendingProposals <= 0) {
-            throw new IllegalArgumentException("times and limits are above 0");
+            throw new IllegalArgumentException("all durations and limits must be positive");
         }
         if (electionTimeoutNanos < 2 * heartbeatNanos) {
-            throw new IllegalArgumentException("a leader needs two heartbeats to be heard");
+            throw new IllegalArgumentException(
+                    "the election timeout must be at least two heartbeat intervals");
         }
     }
 }

@@ -43,7 +43,6 @@ public sealed interface MemberMessage extends LogMessage {
             LogSlot next,
             @Nullable NodeId leader)
             implements MemberMessage {
-        /** Copies. */
         public Entries {
             entries = List.copyOf(entries);
         }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Participant {
 
-    /** How many proposals a node sends at a time to the one that leads. */
+    /** The maximum number of proposals that a node forwards to the leader at once. */
     private static final int MAX_FORWARDED_PROPOSALS = 16;
 
     private final NodeId self;
@@ -108,15 +108,12 @@ final class Participant {
         return enrolment.canVote();
     }
 
-    /** Who leads, as far as this node knows. */
+    /** Returns the presumed leader, or null. */
     @Nullable NodeId leader(long nowNanos) {
         return voter.isLeading() ? self : electionTimer.leader(nowNanos);
     }
 
-    /**
-     * Under which incarnation a member was last heard of; {@link Voters#UNKNOWN_INCARNATION} if
-     * never.
-     */
+    /** Returns the member's last known incarnation, or {@link Voters#UNKNOWN_INCARNATION}. */
     long incarnationOf(NodeId member) {
         return member.equals(self)
                 ? initialState.incarnation()
@@ -136,7 +133,10 @@ final class Participant {
         voter.afterInput(effects);
     }
 
-    /** A voter that misses a heartbeat may soon have to lead, at a moment drawn at random. */
+    /**
+     * A voter with an overdue heartbeat is not idle, because it needs frequent ticks to start an
+     * election at its randomized time.
+     */
     boolean isIdle(long nowNanos) {
         boolean isHeartbeatOverdue =
                 canVote()
@@ -146,7 +146,7 @@ final class Participant {
         return proposals.isEmpty() && leader(nowNanos) != null && !isHeartbeatOverdue;
     }
 
-    /** One of this node's own. */
+    /** Submits a proposal that originates at this node. */
     void propose(Entry entry, long deadlineNanos, EffectsBuilder effects) {
         proposals.addLocal(entry, deadlineNanos, effects);
         forwardProposals(effects);
@@ -154,8 +154,8 @@ final class Participant {
     }
 
     /**
-     * Sends what this node wants to see proposed to the one that leads; where none is known, a
-     * voter waits until it has had time to lead itself, and others ask any voter.
+     * Forwards local proposals to the leader. If no leader is known, a voter keeps them because it
+     * may be elected itself, and a non-voter sends them to a random voter.
      */
     private void forwardProposals(EffectsBuilder effects) {
         lastForwardNanos = effects.nowNanos();
@@ -221,7 +221,8 @@ final class Participant {
             long deadlineNanos = effects.nowNanos() + settings.electionTimeoutNanos();
             proposals.addWithoutNotification(entry, deadlineNanos, effects);
         } else {
-            // Not sent on: two that each take the other for the leader would never stop.
+            // Reply with the leader's id instead of forwarding. Two nodes that each consider the
+            // other the leader would forward forever.
             learner.sendMissingEntries(from, log.nextSlot(), leader(effects.nowNanos()), effects);
         }
     }

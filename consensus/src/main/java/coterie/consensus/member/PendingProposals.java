@@ -43,14 +43,14 @@ public final class PendingProposals {
         }
     }
 
-    /** Takes one of this node's own, whose outcome it will tell. */
+    /** Adds a local proposal, whose outcome will be reported. */
     void addLocal(Entry entry, long deadlineNanos, EffectsBuilder effects) {
         if (!put(new Pending(entry, deadlineNanos, true), effects)) {
             effects.addNotification(new ProposalOutcome.Rejected(entry.id(), Cause.FULL));
         }
     }
 
-    /** Takes somebody else's, or one that nobody waits for. */
+    /** Adds a forwarded or internal proposal, whose outcome is not reported. */
     public void addWithoutNotification(Entry entry, long deadlineNanos, EffectsBuilder effects) {
         put(new Pending(entry, deadlineNanos, false), effects);
     }
@@ -71,7 +71,10 @@ public final class PendingProposals {
         return true;
     }
 
-    /** The first that waits and suits whoever leads. */
+    /**
+     * Returns the oldest pending entry that matches the filter and marks it as sent, or returns
+     * null.
+     */
     public @Nullable Entry nextToSend(Predicate<Entry> filter) {
         for (Pending proposal : pending.values()) {
             if (filter.test(proposal.entry)) {
@@ -82,7 +85,7 @@ public final class PendingProposals {
         return null;
     }
 
-    /** The first so many of this node's own, to be sent to whoever leads. */
+    /** Returns the oldest local entries, and marks them as sent. */
     List<Entry> localEntriesToForward(int limit) {
         List<Entry> entries = new ArrayList<>();
         for (Pending proposal : pending.values()) {
@@ -94,7 +97,7 @@ public final class PendingProposals {
         return entries;
     }
 
-    /** Whether a change to these voters waits already. */
+    /** Whether a pending proposal would result in these voters. */
     public boolean hasVoterChangeTo(Voters voters) {
         return pending.values().stream()
                 .anyMatch(proposal ->
@@ -102,7 +105,9 @@ public final class PendingProposals {
                                 && change.after().equals(voters));
     }
 
-    /** The log has grown by an entry. */
+    /**
+     * Completes the proposal that was chosen, and any proposals whose window of slots has passed.
+     */
     void onLearned(LogNotification.Learned learned, EffectsBuilder effects) {
         Pending chosen = pending.remove(learned.entry().id());
         if (chosen != null) {
@@ -120,7 +125,9 @@ public final class PendingProposals {
         }
     }
 
-    /** The log has leapt forward. */
+    /**
+     * Completes the proposals that were chosen or expired in the slots that the snapshot covers.
+     */
     void onSnapshotInstalled(EffectsBuilder effects) {
         for (Pending proposal : List.copyOf(pending.values())) {
             ProposalId id = proposal.entry.id();
@@ -147,7 +154,7 @@ public final class PendingProposals {
                 : new ProposalOutcome.Ineffective(id);
     }
 
-    /** Lets go of those whose time is up. */
+    /** Abandons the proposals that have timed out. */
     void tick(EffectsBuilder effects) {
         for (Pending proposal : List.copyOf(pending.values())) {
             if (effects.nowNanos() - proposal.deadlineNanos >= 0) {
@@ -156,7 +163,7 @@ public final class PendingProposals {
         }
     }
 
-    /** Lets go of all: the generation for which they were meant is over. */
+    /** Abandons all proposals, because the node restarts with a new generation or incarnation. */
     void abandonAll(EffectsBuilder effects) {
         List.copyOf(pending.values()).forEach(proposal -> abandon(proposal, effects));
     }

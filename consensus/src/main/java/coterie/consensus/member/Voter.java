@@ -14,18 +14,21 @@ public interface Voter {
         Voter open(VoterContext context, DurableState storedState);
     }
 
-    /** Time has passed. */
+    /** Runs the timeouts, retries and heartbeats that are due. */
     void tick(EffectsBuilder effects);
 
-    /** Takes a message of its own protocol and generation. */
+    /** Handles a message of this voter's protocol and generation. */
     void receive(NodeId from, LogMessage message, EffectsBuilder effects);
 
-    /** Goes on after each input, which may have changed the log or the proposals. */
+    /**
+     * Called after each input, so that the voter can react to changes in the log or the pending
+     * proposals.
+     */
     void afterInput(EffectsBuilder effects);
 
     /** See {@link coterie.consensus.ReplicatedLog#confirmLeadership}. */
     void confirmLeadership(EffectsBuilder effects);
 
-    /** As far as it knows. */
+    /** Whether this node believes that it is the leader. */
     boolean isLeading();
 }

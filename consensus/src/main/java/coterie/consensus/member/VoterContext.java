@@ -17,7 +17,6 @@ public record VoterContext(
         ElectionTimer electionTimer,
         LogSettings settings,
         RandomGenerator random) {
-    /** A name for a proposal that is born now. */
     public ProposalId newProposalId() {
         return new ProposalId(self, random.nextLong(), log.nextSlot().plus(-1));
     }

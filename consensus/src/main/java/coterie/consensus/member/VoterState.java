@@ -9,7 +9,10 @@ public interface VoterState {
         NONE
     }
 
-    /** What is still needed once all slots before this one are learned. */
+    /**
+     * Returns the part of this state that is still needed once all slots before {@code nextSlot}
+     * are learned.
+     */
     default VoterState discardBefore(LogSlot nextSlot) {
         return this;
     }

@@ -29,12 +29,11 @@ import org.jspecify.annotations.Nullable;
 final class Acceptor {
 
     /*
-     * It takes part in the first slot that it has not learned, and in no other; whoever is behind
-     * catches up first. So one vote is all that it has to remember: a vote of an earlier slot is
-     * no longer needed, since what was chosen there is known. So it knows who votes in this slot,
-     * since it knows all entries before it. And so a promise covers all later slots as it stands:
-     * the acceptor cannot have accepted anything there yet. Nor are there gaps that a new proposer
-     * would have to fill with entries that do nothing.
+     * The acceptor votes only in the first slot that it has not learned, so a lagging node must
+     * catch up first. This has four consequences. (1) It stores only one vote, because the results
+     * of earlier slots are known. (2) It knows the slot's voters, because it knows all earlier
+     * entries. (3) A promise also covers all later slots, in which it cannot have voted yet. (4)
+     * The log has no gaps that a new leader would have to fill with no-ops.
      */
 
     private final Generation generation;
@@ -51,17 +50,16 @@ final class Acceptor {
         this.accepted = AcceptorState.of(state).accepted();
     }
 
-    /** The one under which its answers count. */
     long incarnation() {
         return incarnation;
     }
 
-    /** The highest ballot that it has promised. */
+    /** Returns the highest promised ballot. */
     Ballot promised() {
         return promised;
     }
 
-    /** Its vote in the next slot, if it has cast it. */
+    /** Returns the vote in the next slot, or null if there is none. */
     @Nullable Vote accepted() {
         return accepted != null && accepted.slot().equals(log.nextSlot()) ? accepted : null;
     }
@@ -76,7 +74,7 @@ final class Acceptor {
         }
     }
 
-    /** Promises; its own node's proposer has it do so before it uses a ballot of its own. */
+    /** Persists a promise. The local proposer also calls this before it uses a new ballot. */
     void promise(Ballot ballot, EffectsBuilder effects) {
         if (promised.isBelow(ballot)) {
             promised = ballot;
@@ -85,9 +83,10 @@ final class Acceptor {
     }
 
     /**
-     * Phase 2. A ballot above the one promised is promised by accepting it.
+     * Phase 2. Accepting a higher ballot also promises it.
      *
-     * @throws IllegalStateException where a ballot is used for two entries: the proposer is broken
+     * @throws IllegalStateException if one ballot is used for two entries, which indicates a bug in
+     *     the proposer
      */
     void accept(NodeId proposer, Accept request, EffectsBuilder effects) {
         if (checkBallotOrReject(request.ballot(), proposer, effects)) {
@@ -108,7 +107,7 @@ final class Acceptor {
         }
     }
 
-    /** Says that it has promised nothing higher. */
+    /** Confirms the leader's ballot, unless a higher one has been promised. */
     void confirm(NodeId proposer, Confirm request, EffectsBuilder effects) {
         if (checkBallotOrReject(request.ballot(), proposer, effects)) {
             effects.send(

@@ -18,7 +18,10 @@ public record AcceptorState(Ballot promised, @Nullable Vote accepted) implements
         return state.votes() instanceof VoterState.None ? FRESH : (AcceptorState) state.votes();
     }
 
-    /** The same, but that equal states are equal objects. */
+    /**
+     * Returns {@link VoterState.None#NONE} if nothing was promised or accepted, so that equivalent
+     * states compare equal.
+     */
     public VoterState normalized() {
         return equals(FRESH) ? VoterState.None.NONE : this;
     }

@@ -12,11 +12,11 @@ import coterie.ring.NodeId;
  */
 public record Ballot(long round, NodeId node) implements Comparable<Ballot> {
 
-    /** Below every ballot; nobody's. */
+    /** A placeholder that is lower than every real ballot. */
     public static final Ballot NONE = new Ballot(0, new NodeId("-"));
 
     /**
-     * @throws IllegalArgumentException where the round is below 0
+     * @throws IllegalArgumentException if the round is negative
      */
     public Ballot {
         if (round < 0) {
@@ -24,12 +24,10 @@ public record Ballot(long round, NodeId node) implements Comparable<Ballot> {
         }
     }
 
-    /** Whether this ballot is lower than the other. */
     public boolean isBelow(Ballot other) {
         return compareTo(other) < 0;
     }
 
-    /** The greater of two. */
     static Ballot max(Ballot first, Ballot second) {
         return first.isBelow(second) ? second : first;
     }
@@ -41,7 +39,7 @@ public record Ballot(long round, NodeId node) implements Comparable<Ballot> {
         return byRound != 0 ? byRound : node.compareTo(other.node);
     }
 
-    /** As {@code 3.n1}. */
+    /** For example, {@code 3.n1}. */
     @Override
     public String toString() {
         return round + "." + node;

@@ -33,14 +33,14 @@ public final class ForcedRecovery {
     private ForcedRecovery() {}
 
     /**
-     * What each survivor is to find on its disk, in place of what it has. It may be given to a part
-     * of them, at least to a majority of the voters: others will follow when they hear of it.
+     * Returns the new durable state of each survivor. It must be installed on at least a majority
+     * of the new voters. Other nodes adopt the new generation when they learn of it.
      *
-     * @param survivors what they have on their disks
-     * @param voters who is to vote, survivors all
-     * @param commands with what the new generation begins
-     * @throws IllegalArgumentException where there are no voters, or one is no survivor
-     * @throws IllegalStateException where survivors have learned different entries in one slot
+     * @param survivors the current durable state of each surviving node
+     * @param voters the new voters, which must all be survivors
+     * @param commands the first commands of the new generation
+     * @throws IllegalArgumentException if there are no voters, or a voter is not a survivor
+     * @throws IllegalStateException if survivors have learned different entries in one slot
      */
     public static SortedMap<NodeId, DurableState> recover(
             SortedMap<NodeId, DurableState> survivors,
@@ -48,7 +48,11 @@ public final class ForcedRecovery {
             List<Bytes> commands,
             RandomGenerator random) {
         if (voters.isEmpty() || !survivors.keySet().containsAll(voters)) {
-            throw new IllegalArgumentException("voters " + voters + " of " + survivors.keySet());
+            throw new IllegalArgumentException(
+                    "voters "
+                            + voters
+                            + " must be a non-empty subset of the survivors "
+                            + survivors.keySet());
         }
         DurableState longest = longestLog(survivors);
         survivors.values().forEach(survivor -> requireConsistentLogs(longest, survivor));

@@ -23,7 +23,7 @@ final class LeadershipCheck {
     private long confirmedAtNanos;
 
     /**
-     * @param nowNanos when a majority promised the ballot
+     * @param nowNanos the start of the prepare phase in which a majority promised the ballot
      */
     LeadershipCheck(RandomGenerator random, long nowNanos) {
         this.random = random;
@@ -31,46 +31,48 @@ final class LeadershipCheck {
         this.roundStartNanos = nowNanos;
     }
 
-    /** Since when a majority has surely held to the ballot. */
+    /** Returns the latest time at which a majority is known to have promised no higher ballot. */
     long confirmedAtNanos() {
         return confirmedAtNanos;
     }
 
-    /** When the last round began. */
     long roundStartNanos() {
         return roundStartNanos;
     }
 
-    /** Whether a round may begin now. If not, one is wanted as soon as the present one ends. */
+    /**
+     * Returns true if a round can start now. Otherwise records that another round must follow the
+     * current one.
+     */
     boolean requestRound() {
         nextRoundRequested = confirmations != null;
         return !nextRoundRequested;
     }
 
-    /** Begins a round, and gives up one in progress: an answer to it counts no more. */
+    /** Starts a round. Any round in progress is abandoned, and replies to it are ignored. */
     void startRound(Voters voters, long nowNanos) {
-        // Random, so that an answer to an earlier life of this node does not pass for one to this.
+        // The id is random, so that a reply sent before this node restarted cannot match the new
+        // round.
         round = random.nextLong();
         roundStartNanos = nowNanos;
         confirmations = new Majority(voters);
         nextRoundRequested = false;
     }
 
-    /** The round in progress, or the last one. */
+    /** Returns the id of the current or most recent round. */
     long round() {
         return round;
     }
 
-    /** Whether a further round was asked for while this one was in progress. */
     boolean isNextRoundRequested() {
         return nextRoundRequested;
     }
 
     /**
-     * A voter confirms.
+     * Counts a voter's confirmation.
      *
-     * @return whether the round has ended by that, so that {@link #confirmedAtNanos} is its
-     *     beginning
+     * @return whether it completed the round, which advances {@link #confirmedAtNanos} to the
+     *     round's start
      */
     boolean recordConfirmation(NodeId node, long incarnation, long replyRound) {
         if (confirmations == null || replyRound != round) {

@@ -20,24 +20,23 @@ final class Majority {
         this.voters = voters;
     }
 
-    /** Counts an answer, once. */
+    /** Counts a response, ignoring duplicates. */
     void add(NodeId node, long incarnation) {
         if (voters.admits(node, incarnation)) {
             responders.putIfAbsent(node, incarnation);
         }
     }
 
-    /** Whether more than half of them have. */
     boolean isReached() {
         return responders.size() >= voters.majority();
     }
 
-    /** Who has not yet, in order. */
+    /** Returns the voters that have not responded, sorted by id. */
     List<NodeId> pendingVoters() {
         return voters.nodes().stream().filter(node -> !responders.containsKey(node)).toList();
     }
 
-    /** Who has, under which incarnation. */
+    /** Returns the incarnation of each voter that has responded. */
     SortedMap<NodeId, Long> responders() {
         return Collections.unmodifiableSortedMap(responders);
     }

@@ -140,7 +140,10 @@ public final class Paxos implements Voter {
         }
     }
 
-    /** What a ballot has come to is worth knowing whichever slot the request was about. */
+    /**
+     * Confirmations and rejections concern the ballot, so they stay relevant after the log has
+     * advanced.
+     */
     private static boolean isSlotSpecific(PaxosResponse response) {
         return switch (response) {
             case Promise _, Accepted _, Unadmitted _ -> true;

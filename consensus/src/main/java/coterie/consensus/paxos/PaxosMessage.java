@@ -24,22 +24,22 @@ public sealed interface PaxosMessage extends LogMessage {
         /** The first slot that the proposer has not learned. */
         LogSlot slot();
 
-        /** In which ballot it asks. */
+        /** The proposer's ballot. */
         Ballot ballot();
     }
 
     /** A voter's response to a proposer. */
     sealed interface PaxosResponse extends PaxosMessage {
-        /** That of the request. */
+        /** The request's slot. */
         LogSlot slot();
 
-        /** That of the request. */
+        /** The request's ballot. */
         Ballot ballot();
     }
 
     /** A response that counts towards a majority. */
     sealed interface CountedResponse extends PaxosResponse {
-        /** That of the acceptor. */
+        /** The acceptor's incarnation. */
         long incarnation();
     }
 

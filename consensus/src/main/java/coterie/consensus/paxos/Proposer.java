@@ -88,15 +88,16 @@ final class Proposer {
         return phase == Phase.LEADING;
     }
 
-    /** The one that it uses, or used last. */
+    /** Returns the current or most recently used ballot. */
     Ballot ballot() {
         return ballot;
     }
 
     /**
-     * Since when a majority has surely held to its ballot; null unless it leads and nothing stands
-     * in the next slot that an earlier leader may have got chosen: other voters, say, who know that
-     * and have chosen more since.
+     * Returns the time as of which a majority has confirmed the ballot, or null if this node is not
+     * the leader. Also returns null while an earlier leader's entry is being proposed again: that
+     * entry may already have replaced the voters, and the new voters may have chosen further
+     * entries.
      */
     @Nullable Long confirmedSinceNanos() {
         return phase == Phase.LEADING && !hasAdoptedEntry
@@ -104,7 +105,7 @@ final class Proposer {
                 : null;
     }
 
-    /** Does what it is time for. */
+    /** Runs the elections, timeouts, retries and heartbeats that are due. */
     void tick(EffectsBuilder effects) {
         switch (phase) {
             case FOLLOWING -> {
@@ -135,8 +136,8 @@ final class Proposer {
     }
 
     /**
-     * Tries to lead. Its own acceptor promises the ballot first: so it is on disk before anybody
-     * hears of it, and no later life of this node uses it again.
+     * Starts an election. The local acceptor promises the ballot first, so the ballot is on disk
+     * before it is sent, and cannot be reused after a restart.
      */
     private void campaign(EffectsBuilder effects) {
         Ballot highestBallot = Ballot.max(highestSeen, acceptor.promised());
@@ -145,7 +146,7 @@ final class Proposer {
         prepare(effects);
     }
 
-    /** Phase 1, for the next slot and all after it in which the same voters vote. */
+    /** Phase 1, for the next slot and all later slots until the voters change. */
     private void prepare(EffectsBuilder effects) {
         phase = Phase.PREPARING;
         slot = log.nextSlot();
@@ -188,7 +189,7 @@ final class Proposer {
         }
     }
 
-    /** The entry of slot 1: under which incarnations the founders' votes count from now on. */
+    /** Returns the entry for slot 1, which admits the initial members' incarnations. */
     private Entry bootstrapEntry() {
         Voters initialMembers = log.voters();
         Voters admitted = initialMembers;
@@ -257,7 +258,7 @@ final class Proposer {
         }
     }
 
-    /** A voter has come back without its disk: the log must admit its new acceptor. */
+    /** Proposes to admit the new incarnation of a voter that has lost its state. */
     void onUnadmitted(NodeId voter, Unadmitted response, EffectsBuilder effects) {
         if (phase == Phase.LEADING && !isStale(response)) {
             Voters admitted = log.voters().with(voter, response.incarnation());
@@ -271,14 +272,17 @@ final class Proposer {
         }
     }
 
-    /** Somebody wants to be sure that this node leads, now or later. */
+    /** Starts a heartbeat round, or queues one if a round is in progress. */
     void confirmLeadership(EffectsBuilder effects) {
         if (phase == Phase.LEADING && leadershipCheck.requestRound()) {
             sendHeartbeats(effects);
         }
     }
 
-    /** Its own acceptor need not be asked: as soon as that promises more it leads no longer. */
+    /**
+     * The local acceptor counts without a message, because this node steps down as soon as it
+     * promises a higher ballot.
+     */
     private void sendHeartbeats(EffectsBuilder effects) {
         leadershipCheck.startRound(log.voters(), effects.nowNanos());
         effects.send(
@@ -307,7 +311,10 @@ final class Proposer {
         }
     }
 
-    /** Goes on, after anything may have changed: the log, the voters, its acceptor's promise. */
+    /**
+     * Reacts to changes in the log, the voters or the local acceptor's promise, and proposes the
+     * next pending entry.
+     */
     void afterInput(EffectsBuilder effects) {
         if (phase == Phase.FOLLOWING) {
             return;

@@ -42,7 +42,10 @@ class ForcedRecoveryTest {
         return survivors;
     }
 
-    /** What one of them is to find when these are to vote. */
+    /**
+     * Recovers from the states of n1 and n2 with the given voters, and returns the new state of
+     * {@code node}.
+     */
     private DurableState recovered(
             NodeId node, DurableState first, DurableState second, NodeId... voters) {
         return Objects.requireNonNull(

@@ -15,7 +15,7 @@ import coterie.ring.NodeId;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Who leads, as members hear of it that do not vote. */
+/** Tests how non-voting members learn which node is the leader. */
 class LeaderDiscoveryTest {
 
     private static final Generation GENERATION = Generation.FIRST;

@@ -124,7 +124,9 @@ class PaxosNodeTest {
                 LogEvent.OTHER_GENERATION, N2, new Superseded(Generation.FIRST.next(7)), 1);
     }
 
-    /** One message goes out: it asks what it has missed. */
+    /**
+     * For a dropped message that still makes the node send something, such as a catch-up request.
+     */
     private void assertDroppedWithEvent(
             LogEvent event, NodeId from, LogMessage message, int expectedSends) {
         fixture.clearRecorded().receive(from, message);
@@ -382,13 +384,14 @@ class PaxosNodeTest {
         NodeId n5 = new NodeId("n5");
         Voters before = SingleNodeFixture.admittedVoterState().snapshot().voters();
         Voters after = Voters.EMPTY.with(N1, INCARNATION).with(n4, 4).with(n5, 5);
-        Entry peerEntry = command(n5, 5, "theirs");
+        Entry peerEntry = command(n5, 5, "peer command");
         LogSlot second = SLOT.next();
         fixture.becomeLeader().clearRecorded();
         Ballot localBallot = fixture.ballot();
 
         Entry change = new Entry.ChangeVoters(fixture.node.newProposalId(), before, after);
-        Entry localEntry = new Entry.Command(fixture.node.newProposalId(), Bytes.ofText("own"));
+        Entry localEntry =
+                new Entry.Command(fixture.node.newProposalId(), Bytes.ofText("local command"));
         fixture.execute(fixture.node.propose(change, TIMEOUT_NANOS, fixture.nowNanos));
         fixture.execute(fixture.node.propose(localEntry, TIMEOUT_NANOS, fixture.nowNanos));
         fixture.receive(N2, accepted(SLOT, localBallot));
@@ -457,7 +460,9 @@ class PaxosNodeTest {
         fixture.receive(N2, new Superseded(newerGeneration));
         assertThat(fixture.sentTo(N2)).containsExactly(new CatchUp(GENERATION, SLOT, INCARNATION));
         fixture.receive(N3, new Install(peerSnapshot));
-        assertThat(fixture.node.generation()).as("n3 was not asked").isEqualTo(GENERATION);
+        assertThat(fixture.node.generation())
+                .as("the snapshot from n3 was not requested")
+                .isEqualTo(GENERATION);
         fixture.receive(N2, new Install(peerSnapshot));
 
         assertThat(fixture.node.generation()).isEqualTo(newerGeneration);

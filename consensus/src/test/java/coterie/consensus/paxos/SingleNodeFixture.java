@@ -24,15 +24,15 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * One node whose peers a test plays. Its disk is quick: effects are carried out at once, and what
- * it sends to itself comes back at once.
+ * Runs one real node, n1, while the test acts as its peers. Writes are persisted immediately, and
+ * the node's messages to itself are delivered immediately.
  */
 final class SingleNodeFixture implements StateMachine {
 
     static final NodeId N1 = new NodeId("n1");
     static final NodeId N2 = new NodeId("n2");
     static final NodeId N3 = new NodeId("n3");
-    static final NodeId NON_MEMBER = new NodeId("stranger");
+    static final NodeId NON_MEMBER = new NodeId("non-member");
     static final long INCARNATION = 0xa1;
     static final long PEER_INCARNATION = 0xb2;
     static final long NANOS_PER_MILLI = 1_000_000;
@@ -56,7 +56,7 @@ final class SingleNodeFixture implements StateMachine {
                         Paxos::new, N1, state, this, settings, new SplittableRandom(1), nowNanos);
     }
 
-    /** Three voters that have all been admitted; slot 1 is next. */
+    /** Returns the state of n1 with three admitted voters and an empty log. */
     static DurableState admittedVoterState() {
         Voters voters =
                 Voters.EMPTY
@@ -66,7 +66,7 @@ final class SingleNodeFixture implements StateMachine {
         return DurableState.fresh(Snapshot.initial(voters, Bytes.EMPTY), INCARNATION);
     }
 
-    /** Three founders of whom nobody has met another. */
+    /** Returns the state of n1 as one of three initial members, before any contact between them. */
     static DurableState bootstrapState(long incarnation) {
         return DurableState.fresh(
                 Snapshot.initial(Voters.initial(List.of(N1, N2, N3)), Bytes.EMPTY), incarnation);
@@ -77,7 +77,7 @@ final class SingleNodeFixture implements StateMachine {
                 new ProposalId(proposer, number, LogSlot.ZERO), Bytes.ofText(text));
     }
 
-    /** Forgets what was sent, told and counted so far. */
+    /** Clears the recorded messages, notifications and events. */
     SingleNodeFixture clearRecorded() {
         sentMessages.clear();
         notifications.clear();
@@ -115,7 +115,6 @@ final class SingleNodeFixture implements StateMachine {
         }
     }
 
-    /** What it sent to one of them. */
     List<LogMessage> sentTo(NodeId peer) {
         return sentMessages.stream()
                 .filter(send -> send.to().equals(peer))
@@ -123,7 +122,7 @@ final class SingleNodeFixture implements StateMachine {
                 .toList();
     }
 
-    /** Makes it lead, with the promises of n2, which has accepted nothing. */
+    /** Advances time until the node campaigns, and elects it with a promise from n2. */
     SingleNodeFixture becomeLeader() {
         while (!node.isLeading()) {
             advanceMillis(50);

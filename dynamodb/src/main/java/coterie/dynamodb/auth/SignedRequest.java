@@ -51,7 +51,8 @@ public final class SignedRequest {
      * Checks everything that needs neither the secret nor the body.
      *
      * @param headers returns the values of a header, given its name in lower case
-     * @throws DynamoException if the signature is malformed, covers too little or is out of date
+     * @throws DynamoException if the signature is malformed, omits a required header or is out of
+     *     date
      */
     public SignedRequest(
             String authorization, Function<String, List<String>> headers, Instant now) {
@@ -78,7 +79,9 @@ public final class SignedRequest {
         return accessKeyId;
     }
 
-    /** The key id in a header that has not been checked, or an empty string. */
+    /**
+     * Returns the unverified access key id in an {@code Authorization} header, or an empty string.
+     */
     public static String claimedKeyId(String authorization) {
         Matcher id = KEY_ID.matcher(authorization);
         return id.find() ? id.group(1) : "";

@@ -21,11 +21,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evaluates expressions on one item. A comparison with a missing value or another type is false,
- * and no error.
+ * Evaluates expressions on one item. A comparison with a missing value or a different type
+ * evaluates to false instead of failing.
  */
 public record Evaluator(Item item) {
-    /** Whether the item meets the condition, which it does if there is none. */
+    /** Whether the item meets the condition. A null condition matches every item. */
     public boolean matches(@Nullable Expression condition) {
         return condition == null || Scalar.TRUE.equals(evaluate(condition));
     }
@@ -62,7 +62,7 @@ public record Evaluator(Item item) {
         return value;
     }
 
-    /** Unwraps further negations, which no nesting limit bounds. */
+    /** Unwraps chained negations iteratively, because the nesting limit does not apply to them. */
     private boolean evaluateNot(Expression condition) {
         boolean isNegated = true;
         Expression inner = condition;
@@ -73,7 +73,7 @@ public record Evaluator(Item item) {
         return matches(inner) != isNegated;
     }
 
-    /** A loop, because a stream would take ten stack frames for each level. */
+    /** Uses a loop, because a stream would take ten stack frames for each nesting level. */
     private boolean anyEvaluatesTo(boolean result, List<Expression> conditions) {
         for (Expression condition : conditions) {
             if (matches(condition) == result) {
@@ -171,7 +171,7 @@ public record Evaluator(Item item) {
         };
     }
 
-    /** Knuth-Morris-Pratt, because a quadratic search of 400 KB would block the event loop. */
+    /** Uses Knuth-Morris-Pratt, because a quadratic search of 400 KB would block the event loop. */
     private static boolean occursIn(byte[] pattern, byte[] text) {
         int[] failureTable = new int[pattern.length + 1];
         failureTable[0] = -1;

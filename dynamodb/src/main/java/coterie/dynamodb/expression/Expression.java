@@ -34,7 +34,7 @@ public sealed interface Expression {
             return paths.build();
         }
 
-        /** Nested streams would take ten stack frames for each level. */
+        /** Recurses directly, because nested streams would take ten stack frames for each level. */
         private void addPaths(Consumer<DocumentPath> paths) {
             for (Expression operand : operands) {
                 if (operand instanceof Call call) {

@@ -28,8 +28,8 @@ final class ExpressionParser {
     private static final int MAX_OPERATORS = 300;
 
     /**
-     * SDKs put each junction in parentheses, which makes 150 levels of {@link #MAX_OPERATORS}. A
-     * level can take over a kilobyte of stack.
+     * SDKs put each AND and OR in parentheses, so {@link #MAX_OPERATORS} operators can nest 150
+     * levels deep. Each level can take over a kilobyte of stack.
      */
     private static final int MAX_NESTING = 160;
 
@@ -37,7 +37,10 @@ final class ExpressionParser {
             Set.of("AND", "OR", "NOT", "BETWEEN", "IN", "SET", "ADD", "DELETE");
     private static final Pattern LIST_INDEX = Pattern.compile("0|[1-9][0-9]*+");
 
-    /** Errors other than syntax errors. The first of the earliest kind is reported. */
+    /**
+     * The kinds of errors other than syntax errors, in order of priority. Only the first error of
+     * the highest-priority kind is reported.
+     */
     private enum ErrorKind {
         PARENTHESES,
         FUNCTION_NAME,
@@ -143,8 +146,8 @@ final class ExpressionParser {
     }
 
     /**
-     * Parses terms joined by {@code OR}, {@code AND} and {@code NOT}. A method for each would
-     * double the stack that a nesting level takes.
+     * Parses terms joined by {@code OR}, {@code AND} and {@code NOT}. A separate method for each
+     * operator would double the stack usage of a nesting level.
      */
     private Expression logicalExpression() {
         Expression disjunction = null;
@@ -239,7 +242,8 @@ final class ExpressionParser {
         List<Expression> arguments = arguments();
         if (function == null) {
             recordError(ErrorKind.FUNCTION_NAME, "Invalid function name; function: " + name);
-            // Any function will do to continue the search for syntax errors.
+            // Returns a dummy call so that parsing continues, because a later syntax error takes
+            // precedence.
             return new Call(Operator.SIZE, arguments);
         }
         if (function.isUpdateOnly() != isUpdate) {

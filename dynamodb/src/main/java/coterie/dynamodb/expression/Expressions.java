@@ -13,10 +13,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request says in expressions, or in the legacy parameters that they replace.
+ * The parsed expressions of a request, or their equivalents from legacy parameters.
  *
  * @param condition the condition of a write, or the filter of a read
- * @param keyConditions by attribute; empty except in a query
+ * @param keyConditions by attribute name; empty except in a query
  */
 public record Expressions(
         @Nullable Update update,
@@ -63,7 +63,7 @@ public record Expressions(
     }
 
     /**
-     * Rejects parameters that exclude each other. DynamoDB does so before it looks at keys and
+     * Rejects mutually exclusive parameters. DynamoDB checks this before it validates keys and
      * items.
      */
     public static void checkParameterCombination(JsonNode request, RequestKind requestKind) {

@@ -21,7 +21,10 @@ public record KeyCondition(Operator operator, List<AttributeValue> values) {
         };
     }
 
-    /** The first value, once it has been checked against the key. */
+    /**
+     * Returns the bytes of the first value, which must already have been validated against the key
+     * schema.
+     */
     public byte[] firstValueBytes() {
         return ((Scalar) values.getFirst()).bytes();
     }

@@ -18,12 +18,15 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Turns the parameters that predate expressions into the same trees. */
+/** Converts the parameters that predate expressions into expression trees. */
 final class LegacyParameters {
     private static final String OPERATOR = "ComparisonOperator";
     private static final String VALUE_LIST = "AttributeValueList";
 
-    /** About what an expression can hold. It bounds the time that a request takes for a page. */
+    /**
+     * Roughly the number of operands that fit in an expression. It bounds the time needed to filter
+     * a page.
+     */
     private static final int MAX_OPERANDS = 2_000;
 
     private LegacyParameters() {}

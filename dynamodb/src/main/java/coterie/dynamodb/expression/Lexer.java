@@ -38,7 +38,7 @@ final class Lexer {
         return start == text.length();
     }
 
-    /** Whether the current token is this one, ignoring case. */
+    /** Whether the current token equals the argument, ignoring case. */
     boolean isAt(String token) {
         return end - start == token.length()
                 && text.regionMatches(true, start, token, 0, token.length());

@@ -30,7 +30,7 @@ final class OperandRules {
         };
     }
 
-    /** Returns the first violated rule, or null. */
+    /** Returns the error message for the first violated rule, or null. */
     static @Nullable String violation(Call call) {
         Operator operator = call.operator();
         List<Expression> operands = call.operands();
@@ -80,7 +80,10 @@ final class OperandRules {
         };
     }
 
-    /** The same for the value of an {@code ADD} or {@code DELETE}. */
+    /**
+     * Returns the error message if an {@code ADD} or {@code DELETE} cannot take a value of this
+     * type, or null.
+     */
     static @Nullable String violation(Update.Kind kind, AttributeType type) {
         String name =
                 switch (type) {

@@ -31,7 +31,7 @@ public enum Operator {
 
     private final String symbol;
 
-    /** The number of a function's arguments, or 0 if this is no function. */
+    /** The number of a function's arguments, or 0 if this is not a function. */
     final int arity;
 
     Operator(String symbol, int arity) {

@@ -106,7 +106,10 @@ public final class PathTree {
         return Item.of(attributes);
     }
 
-    /** Indexes refer to the old list, and those beyond its end append in their order. */
+    /**
+     * List indexes refer to the old list. Values with indexes beyond its end are appended in index
+     * order.
+     */
     private @Nullable AttributeValue replaceValue(
             @Nullable AttributeValue old, Replacement replacement) {
         if (children.isEmpty()) {

@@ -33,7 +33,7 @@ final class BatchOperation {
     private static final int MAX_WRITES = 25;
     private static final int MAX_RESPONSE_BYTES = 16_000_000;
 
-    /** Items of many tiny values reach this before the size limit. */
+    /** Items with many tiny values reach this heap limit before {@link #MAX_RESPONSE_BYTES}. */
     private static final long MAX_RESPONSE_HEAP_BYTES = 64 << 20;
 
     private final Invocation call;
@@ -156,7 +156,10 @@ final class BatchOperation {
                 write.elements().next());
     }
 
-    /** In a batch, the wrong key of a put has the same message as that of a delete. */
+    /**
+     * Checks the key first, because in a batch an invalid key gives the same error message for a
+     * put as for a delete.
+     */
     private Mutation toMutation(WriteAction action, Table table) {
         table.keyAttributes().forEach(key -> key.check(action.attributes().get(key.name())));
         return action.toMutation(table, usage);

@@ -39,7 +39,10 @@ final class CapacityUsage {
         hasOneTable = request.has("TableName");
     }
 
-    /** If so, a write needs the size of the item that it replaces. */
+    /**
+     * Whether consumed capacity was requested, in which case a write must read the old item for its
+     * size.
+     */
     boolean wantsCapacity() {
         return !detailLevel.equals("NONE");
     }
@@ -137,8 +140,8 @@ final class CapacityUsage {
                         hasOneTable
                                 ? allMetrics
                                 : allMetrics.withArrayProperty(tableName).addObject();
-                // Sizes are not tracked, because the limit of 10 GB that they warn of does not
-                // exist here.
+                // The estimate is a constant. Clients use it to watch DynamoDB's 10 GB limit on an
+                // item collection, which Coterie does not have.
                 metrics.putPOJO("ItemCollectionKey", key)
                         .putArray("SizeEstimateRangeGB")
                         .add(0.0)

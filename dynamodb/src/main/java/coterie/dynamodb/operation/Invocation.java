@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /**
  * One request in progress.
  *
- * @param request its parameters, whose form has been checked
+ * @param request its parameters, already validated against the operation's shape
  * @param hasRole whether the caller has a role on a table
  */
 public record Invocation(
@@ -37,7 +37,10 @@ public record Invocation(
         BiPredicate<Role, String> hasRole,
         Consumer<Runnable> auditLogger) {
 
-    /** Completes once the audit log has the authorized request, so that a crash cannot hide it. */
+    /**
+     * Completes once the request is written to the audit log, so that it is recorded even if the
+     * node then crashes.
+     */
     CompletableFuture<Void> writeAuditLog() {
         CompletableFuture<Void> logged = new CompletableFuture<>();
         auditLogger.accept(() -> store.loop().post(() -> logged.complete(null)));

@@ -9,8 +9,8 @@ final class ItemOperations {
     private ItemOperations() {}
 
     /**
-     * {@code ConsistentRead} affects only the capacity, because a single replica could show a write
-     * that then fails.
+     * Reads are always consistent, because a single replica could return a write that later fails.
+     * {@code ConsistentRead} affects only the reported capacity.
      */
     static CompletableFuture<ObjectNode> get(Invocation call) {
         ReadAction action = ReadAction.parse(call.request());

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 /** Reads JSON tokens of an expected type, and limits the memory that a body can expand to. */
 final class JsonTokens {
     /**
-     * The largest body has fewer values than this, unless most of them are tiny elements of sets.
+     * A body of the maximum size stays below this limit, unless it consists mostly of tiny set
+     * elements.
      */
     private static final int MAX_VALUES = 1_700_000;
 

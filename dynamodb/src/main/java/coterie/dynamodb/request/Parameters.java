@@ -10,7 +10,7 @@ import coterie.dynamodb.value.Item;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads the parameters of a parsed request that are more than plain JSON. */
+/** Extracts items, attribute values and table names from a parsed request. */
 public final class Parameters {
     private static final Pattern TABLE_ARN =
             Pattern.compile(
@@ -18,12 +18,14 @@ public final class Parameters {
 
     private Parameters() {}
 
-    /** Returns the item or key, or throws the error that it contains. */
+    /** Returns the item or key, or throws the validation error that was deferred during parsing. */
     public static Item item(JsonNode parameter) {
         return (Item) unwrap(parameter);
     }
 
-    /** Returns the attribute value, or throws the error that it contains. */
+    /**
+     * Returns the attribute value, or throws the validation error that was deferred during parsing.
+     */
     public static AttributeValue value(JsonNode parameter) {
         return (AttributeValue) unwrap(parameter);
     }

@@ -34,14 +34,14 @@ public final class RequestParser {
                     .build();
 
     /**
-     * Jackson keeps thousands of field names between parsers, so large bodies get a table of their
-     * own.
+     * Jackson caches thousands of field names across parsers, so larger bodies get their own
+     * factory and cache.
      */
     private static final int MAX_BODY_BYTES_FOR_SHARED_FACTORY = 4 << 10;
 
     private final JsonTokens tokens;
 
-    /** A request of valid form, and about how much memory it takes. */
+    /** A request that matches its shape, and its approximate heap size. */
     public record Parsed(JsonNode parameters, long heapBytes) {}
 
     private RequestParser(JsonTokens tokens) {

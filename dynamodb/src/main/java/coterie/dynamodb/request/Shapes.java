@@ -14,7 +14,10 @@ import coterie.dynamodb.request.Shape.Text;
 import java.util.List;
 import java.util.Map;
 
-/** The supported parameters of each operation. Any other parameter is rejected by name. */
+/**
+ * The supported parameters of each operation. Any other parameter is rejected with an error that
+ * names it.
+ */
 public final class Shapes {
     private static final int UNBOUNDED = Integer.MAX_VALUE;
     private static final Shape TEXT = new Text(0, UNBOUNDED);

@@ -169,7 +169,7 @@ final class ValueParser {
         return new SetValue(type, elements);
     }
 
-    /** Stops building what cannot fit into an item. */
+    /** Counts one value, and aborts parsing if there are more than an item can hold. */
     private void countValue() {
         tokens.countValues(1);
         if (++valueCount > MAX_VALUES) {

@@ -33,18 +33,18 @@ import org.jspecify.annotations.Nullable;
  * metadata log still serves strong keys, and would never learn of a new index.
  */
 public final class Catalog {
-    /** Its keys are the names of the tables. */
+    /** The bucket of table descriptions, keyed by table name. */
     public static final String BUCKET = Key.INTERNAL_BUCKET_PREFIX + "tables@";
 
     private static final int MAX_CACHED = 1_000;
     private static final int LISTING_PAGE_SIZE = 128;
 
-    /** How long a description is used, counted from when its read was sent. */
+    /** How long a cached description is valid, counted from when its read was sent. */
     private static final long CACHE_NANOS = Loop.SECOND;
 
     /**
-     * A name stays taken until no cache has the old table, into which a node would otherwise
-     * acknowledge writes.
+     * How long a deleted table's name stays reserved. All cached descriptions must expire first, or
+     * a node could acknowledge writes to the deleted table.
      */
     private static final long NAME_REUSE_DELAY_NANOS = CACHE_NANOS + CACHE_NANOS / 5;
 
@@ -64,7 +64,7 @@ public final class Catalog {
         return Key.of(BUCKET, name.getBytes(US_ASCII));
     }
 
-    /** Rejects a description that a member might not understand. */
+    /** Rejects a description that a member on an older release might not understand. */
     private Content encode(Table table) {
         String feature = table.featureRequiringUpgrade();
         if (feature != null && !loop.node.supports(ClusterVersion.V0_4)) {
@@ -78,8 +78,8 @@ public final class Catalog {
     }
 
     /**
-     * The table for a request on items. The cache is trusted only if it has the table, and the
-     * index if one is named.
+     * Returns the table for an item operation. The description is reloaded unless the cache has a
+     * usable table, and the index if one is named.
      */
     public CompletableFuture<Table> get(Scope scope, String name, @Nullable String indexName) {
         CacheEntry cached = cache.get(name);
@@ -110,7 +110,7 @@ public final class Catalog {
                                                 "Requested resource not found")));
     }
 
-    /** The current description. */
+    /** Reads the current description from the replicas, and caches it. */
     public CompletableFuture<Optional<Table>> read(Scope scope, String name) {
         CacheEntry cacheEntry =
                 new CacheEntry(
@@ -129,7 +129,7 @@ public final class Catalog {
                 "Requested resource not found: Table: " + name + " not found");
     }
 
-    /** Up to this many visible names, in order. */
+    /** Lists up to {@code limit} table names that are visible to the caller, in order. */
     public CompletableFuture<List<String>> list(
             Scope scope, @Nullable String after, int limit, Predicate<String> isVisible) {
         return scope.list(
@@ -259,8 +259,8 @@ public final class Catalog {
     }
 
     /**
-     * Completes when the name is free. If freeing it fails, the table is deleted all the same, and
-     * the job that drops the items frees the name.
+     * Deletes a table, and completes when its name can be reused. If freeing the name fails, the
+     * deletion still succeeds, and the job that drops the items frees it later.
      */
     public CompletableFuture<Table> delete(Scope scope, String name) {
         return change(scope, name, TableChanges::delete)
@@ -271,7 +271,7 @@ public final class Catalog {
                                 .handle((_, _) -> table));
     }
 
-    /** Removes the description if it is that of the deleted table with this id. */
+    /** Removes the description, unless the name now belongs to a table with a different id. */
     CompletableFuture<Boolean> releaseTableName(Scope scope, String name, long id) {
         return scope.read(keyOf(name))
                 .thenCompose(read ->

@@ -13,16 +13,19 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Removes index entries that their items do not need. An entry that it misses is harmless, and a
- * later read reports it again.
+ * Removes orphaned index entries, which their items no longer reference. A missed orphan is
+ * harmless, and a later read reports it again.
  */
 final class EntryCollector {
-    /** The limits are for a whole node. */
+    /** Both limits apply to the whole node, and are divided among its event loops. */
     private static final int MAX_SUSPECTED_ORPHANS = 10_000;
 
     private static final int MAX_DELAYED_REMOVALS = 100_000;
 
-    /** Far longer than any writer that may be about to store the entry's item. */
+    /**
+     * An entry is written before its item, so it briefly looks orphaned. This delay is far longer
+     * than any write can take.
+     */
     private static final long ORPHAN_GRACE_NANOS = 600 * Loop.SECOND;
 
     private final Loop loop;
@@ -36,7 +39,7 @@ final class EntryCollector {
         this.loopCount = loopCount;
     }
 
-    /** Removes entries that no version of their item can need again. */
+    /** Removes entries that no version of their item can reference again. */
     void remove(Collection<Key> entries) {
         if (!entries.isEmpty()) {
             Futures.detach(new Scope(loop).deleteAll(entries));
@@ -44,8 +47,8 @@ final class EntryCollector {
     }
 
     /**
-     * The same, once the reads in flight have ended. A read is no snapshot, so it could miss both
-     * an entry and its replacement.
+     * Like {@link #remove}, but waits for reads in flight to end. A read is not a snapshot, so it
+     * could miss both an entry and its replacement.
      */
     void removeAfterReads(List<Key> entries) {
         if (!entries.isEmpty() && delayedRemovals < MAX_DELAYED_REMOVALS / loopCount) {
@@ -59,7 +62,10 @@ final class EntryCollector {
         }
     }
 
-    /** Notes an entry that a read has found unneeded. Suspects are checked later, one at a time. */
+    /**
+     * Records an entry that looked orphaned to a read. Such entries are checked after a grace
+     * period, one at a time.
+     */
     void reportSuspectedOrphan(Key entry, Key item) {
         if (suspectedOrphans.size() < MAX_SUSPECTED_ORPHANS / loopCount
                 && suspectedOrphans.add(entry)) {
@@ -73,7 +79,8 @@ final class EntryCollector {
     }
 
     /**
-     * Unlike a read, the transaction's round on the item ends any write that only a minority holds.
+     * Includes the item in a transaction. Unlike a read, its Paxos round resolves any write that
+     * only a minority has accepted, which could otherwise take effect later.
      */
     private static CompletableFuture<Void> removeIfOrphaned(Scope scope, Key entry, Key item) {
         CompletableFuture<Optional<Found>> existing = scope.read(entry);

@@ -26,8 +26,8 @@ public final class Futures {
     }
 
     /**
-     * Runs a step for each element, several at a time. It fails if one does, but only after all
-     * that have started have ended.
+     * Runs a step for each element, several at a time. The result fails if any step fails, but only
+     * after all started steps have ended.
      */
     public static <T> CompletableFuture<Void> forEach(
             Collection<T> elements, Function<T, CompletableFuture<?>> step) {
@@ -49,7 +49,10 @@ public final class Futures {
         return done();
     }
 
-    /** Lets background work run. Its failure is tolerated, but logged if it is a bug. */
+    /**
+     * Leaves background work running without waiting for it. Expected failures are ignored, and
+     * others are logged.
+     */
     public static void detach(CompletableFuture<?> work) {
         var _ = work.thenRun(() -> {}).exceptionally(Futures::logIfUnexpected);
     }
@@ -60,8 +63,8 @@ public final class Futures {
     }
 
     /**
-     * The error response for a failure. Any other exception is a bug, which is logged and fails
-     * only its request.
+     * Converts a failure to an error response. Anything but a {@link DynamoException} is a bug,
+     * which is logged and fails only its own request.
      */
     public static DynamoException asError(Throwable failure) {
         if (failure instanceof DynamoException error) {

@@ -14,11 +14,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts a table's items when a client asks for its description, within the background budget.
+ * Counts a table's items when a client requests its description, within the background budget.
  *
- * <p>The description holds the result and the time of the next count, so the nodes share both. A
- * long count keeps postponing that time, as a lease. Wrong clocks can only cause early or late
- * counts.
+ * <p>The result and the time of the next count are stored in the table description, so all nodes
+ * share them. A long count keeps postponing that time, which acts as a lease that stops other nodes
+ * from counting. Clock errors can only cause early or late counts.
  */
 public final class ItemCounter {
     private static final int MAX_RUNNING = 4;
@@ -26,15 +26,18 @@ public final class ItemCounter {
     private static final int PAGE_KEYS = 256;
     private static final int PAGE_BYTES = 256 << 10;
 
-    /** About what an item costs to read besides its bytes. */
+    /** The approximate budget cost of reading an item, in addition to its size. */
     private static final int ITEM_COST_BYTES = 512;
 
-    /** How long a request waits, which is enough for a small table. */
+    /** How long a request waits for the count. It is enough for a small table. */
     private static final long MAX_REQUEST_WAIT_NANOS = 500 * Loop.MILLI;
 
     private static final long LEASE_MILLIS = 60_000;
 
-    /** A result is kept this many times as long as it took, but at most as long as in DynamoDB. */
+    /**
+     * A result stays valid for the count's duration times this factor, up to DynamoDB's refresh
+     * interval of six hours.
+     */
     private static final int VALIDITY_TO_COUNT_TIME_RATIO = 50;
 
     private static final long MAX_VALIDITY_MILLIS = 6 * 3_600_000;
@@ -43,19 +46,22 @@ public final class ItemCounter {
     private final Catalog catalog;
     private final Set<Long> runningTableIds = new HashSet<>();
 
-    /** The loop must be the first, which owns the budget. */
+    /**
+     * @param loop the node's first event loop, which owns the background budget
+     */
     ItemCounter(Loop loop) {
         this.loop = loop;
         this.catalog = new Catalog(loop);
     }
 
     /**
-     * Starts a count if one is due, and waits briefly for it. Returns whether the description is
-     * worth reading again. Any loop may call it.
+     * Starts a count if one is due, and waits briefly for it. Returns whether a new count was saved
+     * in the description. May be called on any event loop.
      */
     public CompletableFuture<Boolean> refresh(Scope scope, Table table) {
         long dueInMillis = table.nextItemCountAtMillis() - scope.loop.environment().wallMillis();
-        // Tools poll during a backfill, which needs the budget more.
+        // Counting is skipped during a backfill, when tools poll the description and the backfill
+        // needs the budget.
         if (table.isDeleting()
                 || !table.indexes().stream().allMatch(Index::isActive)
                 || scope.isPastHalfTimeout()
@@ -159,7 +165,10 @@ public final class ItemCounter {
                     });
         }
 
-        /** Reads pages for a part of their scope's timeout. */
+        /**
+         * Reads pages for about a second, which stays well within the timeout of their {@link
+         * Scope}.
+         */
         private CompletableFuture<Void> read(RangePages pages, long sinceNanos) {
             return pages.next(PAGE_KEYS, PAGE_BYTES)
                     .thenCompose(entries -> {

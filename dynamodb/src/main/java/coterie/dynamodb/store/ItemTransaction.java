@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * condition that every item is unchanged.
  *
  * <p>The commit validates the reads, so they need not be a snapshot, which would take longer and
- * conflict more often. Only a cancellation must rest on one.
+ * conflict more often. A cancellation has no commit, so it is confirmed with a snapshot read.
  */
 public final class ItemTransaction {
     private static final String TOKEN_BUCKET = Key.INTERNAL_BUCKET_PREFIX + "requests@";
@@ -48,8 +48,9 @@ public final class ItemTransaction {
     private int conflictCount;
 
     /**
-     * A {@code ClientRequestToken}, which is one more key of the transaction. It cannot be the
-     * native id, because a repetition reads other versions.
+     * A {@code ClientRequestToken}, stored as an extra key of the transaction. It cannot serve as
+     * Coterie's transaction id, because a retry reads newer item versions and so builds a different
+     * transaction.
      */
     public record IdempotencyToken(Key key, Content digest) {
         public static IdempotencyToken of(String caller, String token, byte[] request) {
@@ -61,7 +62,12 @@ public final class ItemTransaction {
         }
     }
 
-    /** The result of each mutation. A repeated request has only read its items. */
+    /**
+     * The result of each mutation.
+     *
+     * @param isDuplicateRequest whether the request's token had already been committed, in which
+     *     case the items were only read
+     */
     public record Result(List<Mutation.Result> changes, boolean isDuplicateRequest) {}
 
     ItemTransaction(
@@ -100,7 +106,7 @@ public final class ItemTransaction {
         return scope.snapshot(allKeys(items, token))
                 .thenApply(outcome -> {
                     if (outcome instanceof Failure.Contended contended) {
-                        // The holder may be an earlier attempt of this request.
+                        // The key may be locked by an earlier attempt of this request.
                         throw TransactionCancellation.conflictAt(
                                 items, token == null ? contended.key() : token.key());
                     }
@@ -169,7 +175,8 @@ public final class ItemTransaction {
         } catch (DynamoException cancelled) {
             return isSnapshot ? failedFuture(cancelled) : attempt(true);
         }
-        // Only now is it known that the conflict was not with another attempt of this request.
+        // A conflict is reported only after the token check above has ruled out another attempt of
+        // this request as its cause.
         if (conflictingKey != null && scope.isPastHalfTimeout()) {
             throw TransactionCancellation.conflictAt(itemKeys, conflictingKey);
         }
@@ -226,7 +233,7 @@ public final class ItemTransaction {
             }
         }
         if (token != null) {
-            // The ten minutes count from the response.
+            // The token must stay valid for ten minutes after the response.
             long expiry =
                     scope.loop.node.clusterMillis()
                             + scope.remainingNanos() / Loop.MILLI

@@ -31,7 +31,8 @@ final class ItemWriter {
     private static final long MAX_BATCH_HEAP_BYTES = 16 << 20;
 
     /**
-     * A batch has the earliest deadline of its members, so one that is almost due must not join.
+     * A batch uses the earliest deadline of its mutations, so a mutation with less time left than
+     * this is rejected.
      */
     private static final long MIN_REMAINING_NANOS = Loop.SECOND;
 
@@ -48,7 +49,7 @@ final class ItemWriter {
         this.collector = collector;
     }
 
-    /** May be called on another loop, where the result then completes. */
+    /** May be called on any event loop. The result completes on the caller's loop. */
     CompletableFuture<Mutation.Result> submit(Scope scope, Mutation mutation) {
         Waiter waiter = new Waiter(mutation, scope.deadline, new CompletableFuture<>());
         if (scope.loop.equals(loop)) {
@@ -76,7 +77,8 @@ final class ItemWriter {
     }
 
     /**
-     * The batch is closed before its read, which could be stale for a mutation that arrives later.
+     * No mutation joins a batch after its read has started, because the read could be stale for
+     * that mutation.
      */
     private void runBatch(Key key, Deque<Waiter> queue) {
         long start = loop.nanos();
@@ -133,8 +135,9 @@ final class ItemWriter {
     }
 
     /**
-     * Returns false after a conflict. Errors wait for the write too, because they may rest on a
-     * state that is never stored.
+     * Applies the batch, and returns false after a write conflict. Errors are also reported only
+     * after the write, because they may depend on earlier mutations of the batch that are never
+     * stored.
      */
     private CompletableFuture<Boolean> apply(
             Scope scope, Table table, StoredItem old, List<Waiter> batch) {

@@ -18,12 +18,12 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * A walk over all keys of a table or index, and how far it has come. It is stored as JSON.
+ * A background scan over all keys of a table or index, with its progress. It is stored as JSON.
  *
- * @param id of the table or index
- * @param isDrop whether it deletes the keys, instead of fitting the items' entries and expiry to
- *     the description
- * @param revision of the description that started it
+ * @param id the id of the table or index
+ * @param isDrop true to delete the keys; false to backfill the items' index entries and expiry
+ *     times
+ * @param revision the revision of the table description that started the job
  */
 record Job(long id, String table, boolean isDrop, long revision, KeyRange remainingRange) {
     /** The prefix of all jobs' keys. */
@@ -31,7 +31,8 @@ record Job(long id, String table, boolean isDrop, long revision, KeyRange remain
             Key.of(Key.INTERNAL_BUCKET_PREFIX + "jobs@", "all/".getBytes(US_ASCII));
 
     /**
-     * The jobs that a change of a description needs. Each replaces an unfinished job with its id.
+     * Returns the jobs that a change of a table description requires. Each replaces any unfinished
+     * job with the same id.
      */
     static List<Job> requiredByChange(Table old, Table next) {
         List<Job> jobs = new ArrayList<>();
@@ -64,7 +65,10 @@ record Job(long id, String table, boolean isDrop, long revision, KeyRange remain
                 KEY_PREFIX.bucket(), ("all/" + HexFormat.of().toHexDigits(id)).getBytes(US_ASCII));
     }
 
-    /** Stays the same while it advances, and changes when it restarts. */
+    /**
+     * Identifies one run of the job. The value is unaffected by progress, and changes when the job
+     * restarts.
+     */
     String runId() {
         return id + "/" + revision;
     }

@@ -20,15 +20,15 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Advances the jobs in turn, within the background budget. One node runs them, but two do no harm:
- * every step is conditional or repeatable.
+ * Runs backfill and drop jobs in round-robin time slices, within the background budget. Normally
+ * one node runs them. Concurrent runners are safe, because every step is conditional or idempotent.
  */
 public final class JobRunner {
     private static final long POLL_NANOS = 2 * Loop.SECOND;
 
     /**
-     * Longer than a cached description and a request's timeout, so that no write still uses the old
-     * description.
+     * Exceeds the lifetime of a cached table description plus a request's timeout, so that no write
+     * still uses the old description when a job starts.
      */
     private static final long START_DELAY_NANOS = 10 * Loop.SECOND;
 
@@ -42,7 +42,9 @@ public final class JobRunner {
     private Map<String, Long> firstSeenNanos = Map.of();
     private boolean hasMadeProgress;
 
-    /** The store must be that of the first loop. */
+    /**
+     * @param store the store of the node's first event loop
+     */
     public JobRunner(Store store) {
         this.store = store;
         this.loop = store.loop();
@@ -81,7 +83,9 @@ public final class JobRunner {
                         .whenComplete((_, _) -> schedule()));
     }
 
-    /** The first page that has jobs. Any others wait until these have ended. */
+    /**
+     * Returns the first non-empty page of jobs. Jobs on later pages wait until these have finished.
+     */
     private static CompletableFuture<List<RangeOutcome.Entry>> listJobs(RangePages pages) {
         return pages.next(RangeRequest.MAX_LIMIT, PageReader.MAX_BYTES)
                 .thenCompose(jobs ->

@@ -5,7 +5,9 @@ import coterie.storage.Mailbox;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
-/** One shard's thread and clock, and the memory that requests hold on it. */
+/**
+ * One shard's event loop: its thread, its clock, and the memory that its requests have reserved.
+ */
 public final class Loop {
     static final long MILLI = 1_000_000;
     static final long SECOND = 1_000 * MILLI;

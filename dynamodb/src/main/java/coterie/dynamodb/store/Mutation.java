@@ -8,8 +8,9 @@ import java.util.function.UnaryOperator;
 /**
  * A request to change one item.
  *
- * @param function computes the new item from the old one, or throws the client's error. An empty
- *     item is an absent one. It may run several times, and on another thread
+ * @param function computes the new item from the old one, or throws an error for the client. An
+ *     empty item means that the item does not exist. The function may run several times, and on
+ *     another thread
  */
 public record Mutation(Table table, Key key, Kind kind, UnaryOperator<Item> function) {
     /** How a mutation depends on the stored item. */

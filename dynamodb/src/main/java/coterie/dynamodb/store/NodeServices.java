@@ -6,7 +6,7 @@ import coterie.replication.shard.BackgroundBudget;
 import coterie.ring.Key;
 import coterie.ring.Partitioner;
 
-/** What the DynamoDB API needs of its node. Thread-safe, except for the budget. */
+/** The node services that the DynamoDB API uses. Thread-safe, except for the background budget. */
 public interface NodeServices {
     StrongKeys strongKeys();
 
@@ -21,7 +21,7 @@ public interface NodeServices {
     /** Whether strong keys are in use, and this node is the first reachable primary of the key. */
     boolean isFirstReachablePrimary(Key key);
 
-    /** The budget of the first loop. */
+    /** The rate limit for background work. It may be used only on the first event loop. */
     BackgroundBudget backgroundBudget();
 
     /** How much memory the node's requests may hold together. */

@@ -23,17 +23,17 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one page of a query or scan, before the filter. An index entry counts only if its item has
- * that index key, so an index shows exactly what the table does.
+ * Reads one page of a query or scan, before the filter is applied. An index entry is skipped unless
+ * its item currently has that index key, so an index is always consistent with its table.
  */
 public final class PageReader {
     static final int MAX_BYTES = 1 << 20;
     private static final int PARALLEL_ITEM_READS = 16;
 
     /**
-     * Many clients take a short page for the last one. So only a page without a limit may end for
-     * lack of time, and only with this many items: a megabyte of small index entries might never be
-     * read in time.
+     * A page may end early when time runs short, because a megabyte of small index entries might
+     * never be read in time. Many clients treat a short page as the last one, so this requires a
+     * request without a limit, and at least this many items.
      */
     private static final int MIN_ITEMS_TO_END_EARLY = 1_000;
 
@@ -47,9 +47,10 @@ public final class PageReader {
     private int examinedEntries;
 
     /**
-     * The items in order.
+     * The items of a page, in order.
      *
-     * @param mayHaveMore whether it ended at a limit; as in DynamoDB, the next page may be empty
+     * @param mayHaveMore whether the page ended at a limit; as in DynamoDB, the next page may be
+     *     empty
      */
     public record Page(List<Item> items, boolean mayHaveMore) {}
 
@@ -95,8 +96,8 @@ public final class PageReader {
     }
 
     /**
-     * Reads from one segment. Segments consist of partitions, between which ring changes move no
-     * keys.
+     * Reads from one segment of a parallel scan. A segment is a range of partitions, so ring
+     * changes do not move keys between segments.
      */
     public CompletableFuture<Page> scan(int segment, int segments) {
         long partitions = scope.loop.node.partitioner().partitions();
@@ -151,7 +152,7 @@ public final class PageReader {
             }
             return completedFuture(new Page(items, isFull()));
         }
-        // Pages grow with the number of entries that did not count.
+        // Fetches the number of items still needed, plus the number of entries skipped so far.
         int limit =
                 Math.clamp(
                         (long) request.limit() + examinedEntries - 2L * items.size(),

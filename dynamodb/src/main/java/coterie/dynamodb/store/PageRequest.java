@@ -9,10 +9,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a query and a scan have in common.
+ * The parameters that queries and scans share.
  *
  * @param exclusiveStartKey the key after which the page starts; no node keeps a cursor
- * @param needsFullItems whether whole items are needed, instead of the index's projection
+ * @param needsFullItems whether complete items are needed, instead of the index's projection
  */
 public record PageRequest(
         Table table,

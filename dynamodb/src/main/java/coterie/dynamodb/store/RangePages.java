@@ -12,7 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the rest of one partition's range, and then the whole bucket in each following partition.
+ * Reads a bucket page by page: first a key range in one partition, then all its keys in each
+ * following partition before {@code endPartition}.
  */
 final class RangePages {
     /** A small table leaves most partitions empty, so up to this many are read ahead. */
@@ -32,12 +33,15 @@ final class RangePages {
         this.endPartition = endPartition;
     }
 
-    /** The keys of a bucket in one partition, from a bound on if there is one. */
+    /**
+     * Returns the range of a bucket's keys in one partition, starting at {@code from} unless it is
+     * null.
+     */
     static KeyRange partitionRange(String bucket, int partition, byte @Nullable [] from) {
         return new KeyRange(bucket, PartitionId.of(partition), new byte[0], from, null, false);
     }
 
-    /** Where the next page starts, or null at the end. */
+    /** The unread range of the current partition, or null after the last page. */
     @Nullable KeyRange remainingRange() {
         return remainingRange;
     }

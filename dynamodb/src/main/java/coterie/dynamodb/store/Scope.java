@@ -38,8 +38,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Access to strong keys for one request or background step. Nothing is sent after its deadline,
- * which the waits of {@link JobRunner} and {@link EntryCollector} rely on.
+ * Gives one request or background step access to strong keys, with a deadline and memory
+ * accounting. Nothing is sent after the deadline. The delays in {@link JobRunner} and {@link
+ * EntryCollector} rely on that.
  *
  * <p>A failure is a {@code ThrottlingException} only if nothing was changed.
  */
@@ -68,7 +69,7 @@ public final class Scope {
         return deadline - loop.nanos();
     }
 
-    /** Whether more than half of the time is used, so that no further attempt should start. */
+    /** No further attempt should start once this is true. */
     boolean isPastHalfTimeout() {
         return remainingNanos() < TIMEOUT_NANOS / 2;
     }
@@ -78,13 +79,14 @@ public final class Scope {
     }
 
     /**
-     * Whether other requests leave memory for this one. A request that is alone can always finish.
+     * Whether the other requests on this loop are below the memory limit. This request's own memory
+     * is excluded, so a single request can always finish.
      */
     private boolean hasMemory() {
         return loop.reservedBytes - reservedBytes < loop.maxReservedBytes;
     }
 
-    /** Counts memory until {@link #releaseMemory}, or throttles the request. */
+    /** Reserves memory until {@link #releaseMemory}, or throttles the request. */
     public void reserveMemory(long bytes) {
         if (!hasMemory()) {
             throw error(Failure.Overloaded.OVERLOADED);
@@ -109,12 +111,12 @@ public final class Scope {
         reduceReservationTo(0);
     }
 
-    /** A new cluster needs a moment to agree on its version. */
+    /** Waits until the cluster version supports this API, which takes a moment in a new cluster. */
     public CompletableFuture<Void> awaitApiSupport() {
         return await(() -> loop.node.supports(ClusterVersion.V0_3), Scope::upgradePending);
     }
 
-    /** The extra field tells an export that no table can exist yet. */
+    /** The extra field tells a client that exports tables that none can exist yet. */
     private static DynamoException upgradePending() {
         DynamoException error = serverError(Failure.NotReady.untilUpgrade("the DynamoDB API"));
         return new DynamoException(
@@ -200,7 +202,7 @@ public final class Scope {
         return transact(parts, newTransactionId(), 0);
     }
 
-    /** The space keeps these ids apart from those of clients. */
+    /** The id contains a space, so it cannot collide with a client's transaction id. */
     private String newTransactionId() {
         return "dynamodb " + new UUID(loop.random().nextLong(), loop.random().nextLong());
     }

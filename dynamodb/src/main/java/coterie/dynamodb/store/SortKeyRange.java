@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record SortKeyRange(byte @Nullable [] from, byte @Nullable [] before) {
     /**
-     * The range of indexable conditions on the first attributes of a sort key. All but the last are
-     * equalities.
+     * Returns the range that conditions on the leading attributes of a sort key select. All
+     * conditions but the last must be equalities.
      *
-     * @param attributeCount how many the sort key has
+     * @param attributeCount the number of attributes in the sort key
      */
     public static SortKeyRange of(List<KeyCondition> conditions, int attributeCount) {
         if (conditions.isEmpty()) {

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The entry point to tables and items for the requests of one loop. */
+/** The entry point to tables and items for the requests of one event loop. */
 public final class Store {
     private final Loop loop;
     private final Catalog catalog;
@@ -52,7 +52,9 @@ public final class Store {
         return itemCounter;
     }
 
-    /** Changes one item, through the node's only queue for it. */
+    /**
+     * Changes one item. All of this node's single-item writes to the same key go through one queue.
+     */
     public CompletableFuture<Mutation.Result> write(Scope scope, Mutation mutation) {
         return writers.get(Math.floorMod(mutation.key().hashCode(), writers.size()))
                 .submit(scope, mutation);

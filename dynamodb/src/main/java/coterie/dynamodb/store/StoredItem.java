@@ -31,7 +31,7 @@ public record StoredItem(
     static final StoredItem ABSENT =
             new StoredItem(Item.EMPTY, Map.of(), Value.NEVER, Condition.Absent.ABSENT);
 
-    /** The basis of a write that does not depend on the old item. */
+    /** A placeholder for the old item in a blind write, which does not read it. */
     static final StoredItem UNREAD =
             new StoredItem(Item.EMPTY, Map.of(), Value.NEVER, Condition.Always.ALWAYS);
 
@@ -71,7 +71,7 @@ public record StoredItem(
         return new Content("", out.toBytes(), expiresAtMillis);
     }
 
-    /** Whether the item needs this index entry, whose key ends with its nonce. */
+    /** Whether the item references this index entry. An entry's key ends with its nonce. */
     boolean references(Key entry) {
         return indexEntryNonces.containsValue(
                 ByteBuffer.wrap(entry.bytes()).getLong(entry.bytes().length - Long.BYTES));

@@ -41,7 +41,10 @@ public final class TransactionCancellation {
         return results;
     }
 
-    /** A conflict at no item is at the token, with another attempt of the same request. */
+    /**
+     * If the contended key is not an item's, it is the request token's key, so the conflict is with
+     * another attempt of the same request.
+     */
     static DynamoException conflictAt(List<Key> items, Key contended) {
         if (!items.contains(contended)) {
             return new DynamoException(

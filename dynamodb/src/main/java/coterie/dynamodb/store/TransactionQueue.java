@@ -9,11 +9,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Runs a loop's transactions on common items in order of arrival. Otherwise all would read the same
- * versions, and all but one would fail. Correctness does not depend on it.
+ * Runs an event loop's transactions in order of arrival if they share items. Otherwise all would
+ * read the same versions, and all but one would fail. This is only an optimization.
  */
 final class TransactionQueue {
-    /** A transaction that lacks a quorum must not use up the time of those behind it. */
+    /**
+     * Limits the wait, so that a transaction without a quorum does not make those queued behind it
+     * time out.
+     */
     private static final long MAX_WAIT_NANOS = 2 * Loop.SECOND;
 
     private final Loop loop;

@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sorts the items whose sort keys are too long to differ in their storage keys. It sees the whole
- * group, but keeps only the next page of it.
+ * Restores the order of items whose long sort keys were truncated to the same prefix in their
+ * storage keys. It receives all items of such a group, but buffers at most one page of them.
  */
 final class TruncatedGroup {
     private final PageRequest request;
@@ -37,7 +37,7 @@ final class TruncatedGroup {
                                 request.position(startKey));
     }
 
-    /** Takes the next item in storage order, and passes on those whose order is settled. */
+    /** Accepts the next item in storage order, and emits the items whose final order is known. */
     void offer(byte[] position, Item item, Consumer<Item> page) {
         if (Arrays.mismatch(position, lastPosition) < StorageKeys.TRUNCATED_PREFIX_BYTES) {
             flush(page);

@@ -4,16 +4,16 @@ import coterie.ring.Key;
 import java.util.LinkedHashMap;
 
 /**
- * Gives each node a turn at a hot item. Backing off after a conflict would not do: the winner
- * starts its next write first, and so would win forever. Here the winner pauses instead, for long
- * enough that another node can read and write.
+ * Shares a hot item fairly among the nodes that write it. Backoff after a conflict is not enough:
+ * the winning node starts its next write first, and so would always win. Instead, the winner pauses
+ * for long enough that another node can read and write.
  */
 final class WritePacing {
     private static final int MAX_KEYS = 1_024;
     private static final long MAX_BURST_NANOS = 200 * Loop.MILLI;
     private static final long MAX_ROUND_NANOS = 100 * Loop.MILLI;
 
-    /** A conflict makes this many of the node's following turns one write long. */
+    /** After a conflict, the node pauses after each of this many successful writes. */
     private static final int PAUSES_AFTER_CONFLICT = 8;
 
     private final LinkedHashMap<Key, WriteBurst> burstsByKey = new LinkedHashMap<>(16, 0.75f, true);
@@ -29,7 +29,10 @@ final class WritePacing {
         }
     }
 
-    /** How long to wait after an attempt that began at this time and has just ended. */
+    /**
+     * Returns the pause after a round (one read and write of the item) that began at {@code
+     * startNanos} and has just ended.
+     */
     long pauseNanos(Loop loop, Key key, long startNanos, boolean hasConflicted) {
         long now = loop.nanos();
         long round = Math.clamp(now - startNanos, 1, MAX_ROUND_NANOS);

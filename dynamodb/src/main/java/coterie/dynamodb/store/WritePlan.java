@@ -36,7 +36,7 @@ final class WritePlan {
     /** Entries outlive their item by more than the error of cluster time. */
     private static final long INDEX_ENTRY_EXTRA_TTL_MILLIS = 60_000;
 
-    /** DynamoDB takes an expiry more than five years ago for a mistake. */
+    /** DynamoDB ignores an expiry time that is more than five years in the past. */
     private static final long MAX_EXPIRY_AGE_MILLIS = 1_826L * 24 * 3_600_000;
 
     private final Key key;
@@ -123,14 +123,19 @@ final class WritePlan {
         return new Part(key, old.unchanged(), value());
     }
 
-    /** Carries out this plan alone, and returns false if the item has changed since it was read. */
+    /**
+     * Executes this plan outside a transaction, and returns false if the item has changed since it
+     * was read.
+     */
     CompletableFuture<Boolean> execute(Scope scope, EntryCollector collector) {
         return execute(
                 List.of(this), scope, collector, () -> scope.write(key, old.unchanged(), value()));
     }
 
     /**
-     * Maintains the entries around the write of the items, which returns whether it took effect.
+     * Writes the new index entries, then the items, and then removes the obsolete entries.
+     *
+     * @param writeItems writes the items, and returns whether the write took effect
      */
     static CompletableFuture<Boolean> execute(
             List<WritePlan> plans,

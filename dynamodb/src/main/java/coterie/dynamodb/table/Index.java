@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * A local or global secondary index.
  *
  * @param keyAttributes the attributes of the partition key, then those of the sort key
- * @param projectedAttributes the attributes that it shows, or null for all
+ * @param projectedAttributes the projected attributes, or null for all
  * @param isActive false until the backfill has ended
  */
 public record Index(
@@ -19,7 +19,7 @@ public record Index(
         @Nullable Set<String> projectedAttributes,
         boolean isGlobal,
         boolean isActive) {
-    /** Whether the item has valid values for the keys. */
+    /** Whether the item belongs in this index, because it has valid values for all index keys. */
     public boolean includesItem(Item item) {
         return keyAttributes.stream().allMatch(key -> key.accepts(item.get(key.name())));
     }
@@ -37,7 +37,7 @@ public record Index(
         return projectedAttributes == null ? item : item.select(projectedAttributes);
     }
 
-    /** The field under which descriptions and consumed capacity list it. */
+    /** The JSON field that lists this kind of index in table descriptions and consumed capacity. */
     public String jsonFieldName() {
         return isGlobal ? Table.GLOBAL_INDEXES : Table.LOCAL_INDEXES;
     }

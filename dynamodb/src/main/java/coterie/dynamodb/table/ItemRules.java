@@ -41,7 +41,10 @@ public final class ItemRules {
         forIndexKeys(table, (key, index) -> key.checkIndexKeyValue(item.get(key.name()), index));
     }
 
-    /** Rejects only empty values of keys, which fail a transaction instead of cancelling it. */
+    /**
+     * Rejects empty key values. In a transaction they cause a validation error, whereas other
+     * schema violations cause a cancellation.
+     */
     public static void checkKeysNotEmpty(Table table, Item item) {
         Predicate<KeyAttribute> isEmpty =
                 key -> new Scalar(key.type(), new byte[0]).equals(item.get(key.name()));
@@ -57,7 +60,7 @@ public final class ItemRules {
                 });
     }
 
-    /** Checks what can be known of an update without the item. */
+    /** Runs the checks of an update that do not need the stored item. */
     public static void checkUpdate(Table table, Update update) {
         List<DocumentPath> paths = update.targets().paths();
         for (KeyAttribute key : table.keyAttributes()) {

@@ -44,7 +44,7 @@ public final class ItemTotals {
         return byIndexId.computeIfAbsent(id, _ -> new Total());
     }
 
-    /** Puts the totals into a later revision of the description. */
+    /** Returns the next revision of the table description, with these totals. */
     public Table applyTo(Table current) {
         return current.nextRevision(stored -> {
             tableTotal.writeTo(stored.path("Table"), "TableSizeBytes");

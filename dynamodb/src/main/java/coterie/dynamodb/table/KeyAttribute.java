@@ -64,7 +64,7 @@ public record KeyAttribute(String name, AttributeType type, boolean isPartitionK
         }
     }
 
-    /** Rejects a put's value for an index key. */
+    /** Validates the value of an index key in a put. */
     void checkIndexKeyValue(@Nullable AttributeValue value, String index) {
         if (value == null || accepts(value)) {
             return;
@@ -87,7 +87,8 @@ public record KeyAttribute(String name, AttributeType type, boolean isPartitionK
     }
 
     /**
-     * Rejects an update's result for an index key. An invalid value from before the index may stay.
+     * Validates the value of an index key after an update. An unchanged invalid value is allowed,
+     * because it may predate the index.
      */
     void checkUpdatedIndexKey(@Nullable AttributeValue old, @Nullable AttributeValue value) {
         if (value == null || accepts(value) || value.equals(old)) {

@@ -8,11 +8,11 @@ import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.DynamoJson;
 
 /**
- * Encryption and point-in-time recovery, which production table definitions ask for and Coterie
- * does not provide.
+ * The table options for encryption and point-in-time recovery. Production table definitions set
+ * them, but Coterie can only store and echo them, without effect.
  *
- * @param isEnabled whether this node stores and shows them; otherwise it rejects them, and shows
- *     them as off
+ * @param isEnabled whether this node stores and echoes the options; otherwise it rejects them, and
+ *     reports them as disabled
  */
 public record NoOpTableOptions(boolean isEnabled) {
     static final String ENCRYPTION = "SSEDescription";

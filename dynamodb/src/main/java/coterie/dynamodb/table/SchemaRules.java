@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The rules for the keys and indexes of a table. Requests and descriptions state them in the same
- * form.
+ * Validates the keys and indexes of a table. It accepts both requests and table descriptions, which
+ * use the same JSON fields.
  */
 final class SchemaRules {
     static final int MAX_GLOBAL_INDEXES = 20;

@@ -26,7 +26,7 @@ public final class StorageKeys {
     private static final int DIGEST_BYTES = 16;
 
     /**
-     * Positions that share this many bytes have truncated sort keys, and lie in the order of their
+     * Positions that share this many bytes have truncated sort keys, and are ordered by their
      * digests.
      */
     public static final int TRUNCATED_PREFIX_BYTES = PARTITION_PREFIX_BYTES + MAX_SORT_KEY_BYTES;
@@ -38,7 +38,7 @@ public final class StorageKeys {
         return Key.INTERNAL_BUCKET_PREFIX + HexFormat.of().toHexDigits(id) + "@";
     }
 
-    /** What all positions with this partition key begin with. */
+    /** Returns the common prefix of all positions with this partition key. */
     public static byte[] prefix(byte[] partitionKey) {
         byte[] prefix =
                 Arrays.copyOf(
@@ -48,7 +48,7 @@ public final class StorageKeys {
         return prefix;
     }
 
-    /** What all positions with this prefix and sort key begin with. */
+    /** Returns the common prefix of all positions with this partition prefix and sort key. */
     public static byte[] prefix(byte[] partitionPrefix, byte[] sortKey) {
         Output out = new Output();
         out.bytes(partitionPrefix);
@@ -56,7 +56,11 @@ public final class StorageKeys {
         return Arrays.copyOf(out.array(), Math.min(out.size(), TRUNCATED_PREFIX_BYTES));
     }
 
-    /** The position of an item by these keys, which are the table's or an index's. */
+    /**
+     * Returns an item's position in a table or index.
+     *
+     * @param keys the key attributes of that table or index
+     */
     public static byte[] position(
             List<KeyAttribute> keys, List<KeyAttribute> tableKeys, Item item) {
         byte[] prefix = prefix(partitionKey(keys, item));
@@ -94,8 +98,8 @@ public final class StorageKeys {
     }
 
     /**
-     * Joins the values of a key's attributes so that keys sort by each in turn. All but the last
-     * are terminated.
+     * Joins the values of a key's attributes so that keys sort by the first value, then the second,
+     * and so on. All values but the last are escaped and terminated.
      */
     public static byte[] join(List<byte[]> values) {
         if (values.size() == 1) {
@@ -111,7 +115,7 @@ public final class StorageKeys {
         return position.length == TRUNCATED_PREFIX_BYTES + DIGEST_BYTES;
     }
 
-    /** Orders the positions of one partition key as if their sort keys were complete. */
+    /** Returns bytes that order the positions of one partition key by their complete sort keys. */
     public static byte[] untruncatedOrderingKey(byte[] sortKey, byte[] position) {
         Output out = new Output(sortKey.length + 2 * DIGEST_BYTES);
         escape(out, sortKey);
@@ -130,7 +134,10 @@ public final class StorageKeys {
         out.zeros(2);
     }
 
-    /** The least bytes above all that begin with the prefix, or null if there are none. */
+    /**
+     * Returns the smallest byte string that is greater than every string with this prefix, or null
+     * if there is none.
+     */
     public static byte @Nullable [] prefixEnd(byte[] prefix) {
         for (int last = prefix.length - 1; last >= 0; last--) {
             if (prefix[last] != (byte) 0xFF) {

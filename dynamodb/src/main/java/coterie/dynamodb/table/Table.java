@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class Table {
     private static final int FORMAT_0_3 = 1;
 
-    /** Only for descriptions that version 0.3.0 would misread, so that it rejects them. */
+    /** Used only for descriptions that version 0.3.0 would misread, so that it rejects them. */
     private static final int FORMAT_0_4 = 2;
 
     static final String GLOBAL_INDEXES = "GlobalSecondaryIndexes";
@@ -157,7 +157,9 @@ public final class Table {
         return keyAttributes;
     }
 
-    /** The names of the table's keys and of these. */
+    /**
+     * Returns the names of the table's key attributes together with those of the given index keys.
+     */
     public Set<String> tableAndIndexKeyNames(List<KeyAttribute> indexKeys) {
         return Stream.concat(keyAttributes.stream(), indexKeys.stream())
                 .map(KeyAttribute::name)

@@ -18,7 +18,7 @@ import java.util.UUID;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
-/** Computes the description that a request leads to, or rejects the request. */
+/** Computes the table description that results from a request, or rejects the request. */
 public final class TableChanges {
     private static final String ARN_PREFIX = "arn:aws:dynamodb:us-east-1:000000000000:table/";
     private static final String DEFINITIONS = "AttributeDefinitions";
@@ -75,7 +75,7 @@ public final class TableChanges {
         return index;
     }
 
-    /** Checks what can be known of an {@code UpdateTable} request without the table. */
+    /** Runs the checks of an {@code UpdateTable} request that do not need the table. */
     public static void checkUpdate(JsonNode request) {
         if (request.propertyStream()
                 .allMatch(field ->
@@ -204,7 +204,8 @@ public final class TableChanges {
     }
 
     /**
-     * The description in the response to a change, which shows a removed index for the last time.
+     * Returns the description for the response to a change. It still lists a removed index, with
+     * the status {@code DELETING}.
      */
     public static JsonNode describe(Table old, Table next) {
         ObjectNode description = next.description().deepCopy();

@@ -23,7 +23,7 @@ final class TableSettings {
 
     /** Applies a {@code CreateTable} or {@code UpdateTable} request to a description. */
     static void applyToTable(JsonNode request, ObjectNode table, BigDecimal nowSeconds) {
-        // Deployment tools send it, switched off, with every table.
+        // A disabled stream is accepted, because deployment tools specify one for every table.
         if (request.at("/StreamSpecification/StreamEnabled").asBoolean()) {
             throw Parameters.unsupported("StreamSpecification");
         }
@@ -57,10 +57,7 @@ final class TableSettings {
                 protection, request.path(protection).asBoolean(table.path(protection).asBoolean()));
     }
 
-    /**
-     * Applies what the request says of an index, which may be nothing, and the table's billing
-     * mode.
-     */
+    /** Applies the request's settings for an index, if any, and the table's billing mode. */
     static void applyToIndex(JsonNode request, ObjectNode index, JsonNode table) {
         String name = index.path("IndexName").asText();
         if (isOnDemand(table) && request.has(PROVISIONED)) {

@@ -106,8 +106,8 @@ final class Decimals {
     }
 
     /**
-     * One byte, one for a minus sign, and one for each pair of digits counted from the decimal
-     * point.
+     * Returns the size by DynamoDB's formula: one byte, plus one for a minus sign, plus one for
+     * each pair of digits counted from the decimal point.
      */
     static int sizeBytes(byte[] bytes) {
         if (bytes[0] == ZERO) {

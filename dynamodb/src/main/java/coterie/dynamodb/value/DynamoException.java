@@ -6,10 +6,10 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An error response. Libraries match on messages, so they follow DynamoDB's, including its typing
- * errors.
+ * An error response. Client libraries match on error messages, so the messages copy DynamoDB's,
+ * including its typos.
  *
- * <p>Failed conditions are routine, so this has no stack trace. It extends {@link
+ * <p>Failed conditions are routine, so this exception has no stack trace. It extends {@link
  * CompletionException} so that futures pass it on unwrapped.
  */
 public final class DynamoException extends CompletionException {
@@ -30,7 +30,9 @@ public final class DynamoException extends CompletionException {
         this.fields = fields;
     }
 
-    /** A {@code ValidationException} with the message that {@link #formatMessage} makes. */
+    /**
+     * Creates a {@code ValidationException}; see {@link #formatMessage} for the template syntax.
+     */
     public static DynamoException validation(String template, Object... arguments) {
         return new DynamoException(ErrorType.VALIDATION, formatMessage(template, arguments));
     }

@@ -29,7 +29,8 @@ public final class DynamoJson {
     private static final ObjectWriter WRITER = MAPPER.writer();
 
     /**
-     * A number of two bytes can have 130 digits, so the limits on items do not bound their JSON.
+     * A number that counts as two bytes can print as 130 digits, so the item size limits do not
+     * bound the JSON size.
      */
     private static final int MAX_BYTES = 64 << 20;
 
@@ -64,7 +65,7 @@ public final class DynamoJson {
         return write(WRITER.with(JsonNodeFeature.WRITE_PROPERTIES_SORTED), tree);
     }
 
-    /** Parses an object that a node has written. */
+    /** Parses a trusted JSON object that Coterie itself has stored. */
     public static ObjectNode parse(byte[] json) {
         try {
             return (ObjectNode) MAPPER.readTree(json);

@@ -10,14 +10,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The immutable attributes of an item or of a key, with the measures of {@link AttributeValue}
- * computed once.
+ * The immutable attributes of an item or of a key, with precomputed size, depth and value count
+ * (see {@link AttributeValue}).
  */
 public record Item(
         SortedMap<String, AttributeValue> attributes, long sizeBytes, int depth, long valueCount) {
     public static final int MAX_BYTES = 400 << 10;
 
-    /** About what the objects of one value take on the heap, besides its bytes. */
+    /** The approximate heap overhead of one value, in addition to its bytes. */
     public static final int VALUE_HEAP_BYTES = 128;
 
     public static final Item EMPTY = of(Collections.emptySortedMap());

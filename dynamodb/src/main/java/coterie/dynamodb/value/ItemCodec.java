@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The stored form of items, whose JSON can be seven times as large.
+ * Encodes items in a binary storage format, because their JSON can be seven times as large.
  *
  * <p>An item or map is a varint count, then each name and value. A value is its type's tag, then a
  * scalar's varint length and bytes, or a varint count and the elements. Elements of sets have no
@@ -65,7 +65,8 @@ public final class ItemCodec {
     private static AttributeValue decodeValue(Input in, int depth) throws MalformedException {
         int tag = in.u8();
         if (tag < 1 || tag > AttributeType.ALL.size() || depth > AttributeValue.MAX_DEPTH) {
-            throw new MalformedException("a value of type " + tag + " at depth " + depth);
+            throw new MalformedException(
+                    "unknown type or excessive nesting: tag " + tag + " at depth " + depth);
         }
         AttributeType type = AttributeType.ALL.get(tag - 1);
         return switch (type) {
@@ -91,7 +92,7 @@ public final class ItemCodec {
     private static Scalar decodeScalar(Input in, AttributeType type) throws MalformedException {
         byte[] bytes = in.bytes(in.count(1));
         if (type == AttributeType.N && !Decimals.isDecodable(bytes)) {
-            throw new MalformedException("an invalid number");
+            throw new MalformedException("a stored number has an invalid encoding");
         }
         return new Scalar(type, bytes);
     }

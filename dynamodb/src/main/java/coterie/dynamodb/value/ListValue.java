@@ -2,7 +2,7 @@ package coterie.dynamodb.value;
 
 import java.util.List;
 
-/** A list, with its measures computed once. */
+/** A list value, with precomputed size, depth and value count. */
 public record ListValue(List<AttributeValue> elements, long sizeBytes, int depth, long valueCount)
         implements AttributeValue {
     public static ListValue of(List<AttributeValue> elements) {

@@ -1,6 +1,6 @@
 package coterie.dynamodb.value;
 
-/** A map, which has attributes as an item does. */
+/** A map value, whose entries are represented as an {@link Item}. */
 public record MapValue(Item item) implements AttributeValue {
     @Override
     public AttributeType type() {

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A string, number, binary, boolean or null.
  *
- * @param bytes a form whose unsigned order is that of the values: UTF-8 for strings, and that of
- *     {@link Decimals} for numbers
+ * @param bytes an encoding whose unsigned byte order matches the order of the values: UTF-8 for
+ *     strings, and {@link Decimals} for numbers
  */
 @SuppressWarnings("ArrayRecordComponent") // compared by content, and never modified
 public record Scalar(AttributeType type, byte[] bytes)

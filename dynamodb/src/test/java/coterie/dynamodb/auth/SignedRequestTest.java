@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The signatures were computed by botocore. */
+/**
+ * Tests the verification of AWS Signature Version 4. The expected signatures were computed by
+ * botocore.
+ */
 class SignedRequestTest {
 
     private static final Instant NOW = Instant.parse("2026-01-02T03:04:05Z");

@@ -14,7 +14,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The DynamoDB API on real nodes, with ring changes, restored directories and all failures. */
+/**
+ * Runs the DynamoDB API in the simulator, with ring changes, restored data directories and injected
+ * failures.
+ */
 class DynamoSimulationTest {
     private static final Seeds CI_SEEDS = new Seeds(1, 4);
     private static final int LONG_SEEDS = 100;

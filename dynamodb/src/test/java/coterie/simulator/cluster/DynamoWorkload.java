@@ -23,11 +23,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Clients of the DynamoDB API on simulated nodes: writers and readers of indexed items, a bank, and
- * a table that is deleted and created again.
+ * Clients of the DynamoDB API on simulated nodes: writers and readers of indexed items, bank
+ * transfers, and a table that is deleted and created again.
  *
- * <p>A page of an index counts as a read of every item. The key of the index {@code by-g} never
- * changes. That of {@code by-h} does, and this index is added during the run.
+ * <p>For the linearizability check, a page of an index counts as a read of every item. The
+ * attribute {@code w} holds the id of the write. The attribute {@code g}, the key of the index
+ * {@code by-g}, is constant. The attribute {@code h} changes, and its index {@code by-h} is added
+ * during the run.
  */
 final class DynamoWorkload {
     private static final int ITEMS = 4;
@@ -90,7 +92,10 @@ final class DynamoWorkload {
                 .after(random.nextLong(400 * Scenario.MILLIS), "a DynamoDB client", next);
     }
 
-    /** Reports the response, or an unknown outcome if none arrives. */
+    /**
+     * Sends a request to a random running node. The listener receives the response or, after a
+     * timeout, an InternalServerError, which means an unknown outcome.
+     */
     private void send(String operation, JsonNode request, Consumer<JsonNode> listener) {
         boolean[] isDone = {false};
         Consumer<JsonNode> respondOnce =
@@ -287,7 +292,10 @@ final class DynamoWorkload {
                 });
     }
 
-    /** A write of unknown outcome may take effect until a later one has succeeded. */
+    /**
+     * Whether no write to the item can have taken effect since the given time. A write with an
+     * unknown outcome can take effect until a later write has succeeded.
+     */
     private boolean isUnchangedSince(int id, long since) {
         List<Request> changes =
                 histories.get(id).stream().filter(write -> write.writeId() != 0).toList();
@@ -338,7 +346,7 @@ final class DynamoWorkload {
                     check(
                             response.findValues("N").stream().mapToLong(JsonNode::asLong).sum()
                                     == 0,
-                            "the bank's sum has changed: " + response);
+                            "the account balances do not sum to zero: " + response);
                     afterRandomDelay(this::runBankClient);
                 });
     }
@@ -369,7 +377,9 @@ final class DynamoWorkload {
                             "Scan",
                             table,
                             page -> {
-                                check(page.path("Items").isEmpty(), "a new table has " + page);
+                                check(
+                                        page.path("Items").isEmpty(),
+                                        "a newly created table is not empty: " + page);
                                 send(
                                         "PutItem",
                                         json("{TableName:'scratch', Item:{id:{S:'k'}}}"),
@@ -391,7 +401,9 @@ final class DynamoWorkload {
                 hasReadNewIndex || strongKeyWorkload.hasAcceptedLoss(),
                 "the new index never became readable");
         histories.forEach(history ->
-                check(Linearizability.isLinearizable(history), "no order explains " + history));
+                check(
+                        Linearizability.isLinearizable(history),
+                        "history is not linearizable: " + history));
         return violations;
     }
 }

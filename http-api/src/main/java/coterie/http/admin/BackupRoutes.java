@@ -101,7 +101,7 @@ public final class BackupRoutes {
     }
 
     /**
-     * A response body as a stream that blocks the writing thread until each piece has been sent.
+     * A response body as a stream that blocks the writing thread until each chunk has been sent.
      */
     private static final class ResponseStream extends OutputStream {
 

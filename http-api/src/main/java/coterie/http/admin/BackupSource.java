@@ -15,8 +15,8 @@ public interface BackupSource {
     interface Target {
 
         /**
-         * The backup begins. The stream is to fail soon once {@code shouldAbort} holds, even while
-         * it waits.
+         * Opens the stream when the backup starts. Once {@code shouldAbort} is true, the stream
+         * must fail promptly, even during a blocked write.
          */
         OutputStream open(BooleanSupplier shouldAbort);
     }

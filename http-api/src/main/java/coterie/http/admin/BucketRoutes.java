@@ -36,7 +36,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BucketRoutes {
 
-    /** The most bytes of a bucket's properties as they are sent. */
     public static final int MAX_BODY_BYTES = 4_096;
 
     private static final String PREVIOUS_N_HEADER = "Coterie-Earlier-N";
@@ -53,7 +52,7 @@ public final class BucketRoutes {
         this.proposer = proposer;
     }
 
-    /** What is agreed on, as far as this node knows. */
+    /** Returns the properties from this node's copy of the metadata, which may be stale. */
     public void get(HttpExchange exchange, RequestTarget target) {
         target.parseAllowedParameters(Set.of());
         BucketProperties properties = cluster.metadata().bucket(bucket(target));
@@ -92,7 +91,7 @@ public final class BucketRoutes {
         };
     }
 
-    /** Has other properties agreed on. */
+    /** Proposes new properties to the metadata log. */
     public void put(HttpExchange exchange, RequestTarget target) {
         boolean dropsEarlierN = dropsEarlierN(target);
         String bucket = bucket(target);
@@ -113,8 +112,9 @@ public final class BucketRoutes {
     }
 
     /**
-     * Until the copies are agreed on there is nothing to forget, and a member may not know the
-     * command.
+     * Parses {@code forget=earlier-n}, which drops the bucket's record of previous N values. It is
+     * ignored below cluster version 0.2, where no such record exists and a member may not support
+     * the command.
      */
     private boolean dropsEarlierN(RequestTarget target) {
         byte[] value = target.parseAllowedParameters(Set.of("forget")).get("forget");
@@ -126,8 +126,8 @@ public final class BucketRoutes {
     }
 
     /**
-     * Removes the bucket's properties. While a member may not know that command, they are set to
-     * the defaults instead.
+     * Removes the bucket's properties. If some member may not support that command yet, they are
+     * set to the defaults instead.
      */
     public void delete(HttpExchange exchange, RequestTarget target) {
         boolean dropsEarlierN = dropsEarlierN(target);
@@ -163,7 +163,10 @@ public final class BucketRoutes {
                 _ -> exchange.sendJson(200, document(command.properties())));
     }
 
-    /** Adds the cluster time, without which raising a feed's retention invalidates its cursors. */
+    /**
+     * Adds the cluster time to the command. Without it, increasing a change feed's retention would
+     * invalidate the feed's cursors.
+     */
     private Command.SetBucket withClusterTime(Command.SetBucket command) {
         long newRetentionMillis = command.properties().changesMillis();
         if (newRetentionMillis == 0 || !cluster.metadata().supports(ClusterVersion.V0_4)) {
@@ -171,7 +174,8 @@ public final class BucketRoutes {
         }
         long nowMillis = cluster.clusterMillis();
         if (nowMillis != Value.NO_TIME) {
-            // After a step of the clocks, cursors go by the earlier of the two times.
+            // After a jump of the clocks, cursors use the earlier of the times before and after the
+            // jump.
             long cursorMillis = nowMillis - 1_000 * Math.abs(cluster.clockStatus().stepSeconds());
             return new Command.SetBucket(
                     command.bucket(), command.properties(), command.forgets(), cursorMillis);
@@ -185,7 +189,7 @@ public final class BucketRoutes {
         return command;
     }
 
-    /** What is left out takes its default. */
+    /** Omitted properties take their defaults. */
     public static BucketProperties parseProperties(JsonNode document, int memberCount) {
         for (Map.Entry<String, JsonNode> field : document.properties()) {
             if (!FIELDS.contains(field.getKey())) {
@@ -224,7 +228,7 @@ public final class BucketRoutes {
                                 "ttl", ttl.isTextual() ? ttl.textValue() : ttl.toString());
         long feedRetentionMillis = parseFeedRetentionMillis(document.get("changes"));
         try {
-            // The id is ignored if the bucket's feed continues.
+            // The random feed id is ignored if the bucket already has a feed.
             return new BucketProperties(replicas, r, w, kind, conflict)
                     .withTtl(ttlMillis)
                     .withFeed(feedRetentionMillis, ThreadLocalRandom.current().nextLong() | 1);

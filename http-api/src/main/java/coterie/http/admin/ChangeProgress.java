@@ -25,7 +25,7 @@ public final class ChangeProgress {
     private @Nullable StepProgress latest;
 
     /**
-     * @param nanoClock a clock that never goes back
+     * @param nanoClock a monotonic clock
      */
     public ChangeProgress(ClusterView cluster, LongSupplier nanoClock) {
         this.cluster = cluster;
@@ -36,7 +36,7 @@ public final class ChangeProgress {
     private record ActiveChange(
             Membership membership, PendingRingChange change, StepProgress step) {}
 
-    /** What is in progress, how far it is, and for whom it waits; or null. */
+    /** The current ring change with its progress and blockers, or null if there is none. */
     ChangeDocument.@Nullable InProgress change() {
         ActiveChange active = activeChange();
         if (active == null) {
@@ -51,7 +51,7 @@ public final class ChangeProgress {
                 blockers(active.step()));
     }
 
-    /** As far as the one that leads has told; it does not go back within a step. */
+    /** Merges in the leader's latest report. Progress never decreases within a step. */
     private synchronized @Nullable ActiveChange activeChange() {
         Membership membership = cluster.metadata().membership();
         PendingRingChange change = membership.pendingChange();
@@ -70,7 +70,7 @@ public final class ChangeProgress {
         return new ActiveChange(membership, change, step);
     }
 
-    /** Those without whom the step does not end, of whom this node hears nothing. */
+    /** The members that the step depends on and that this node cannot reach. */
     private List<ChangeDocument.Blocker> blockers(StepProgress step) {
         List<ChangeDocument.Blocker> blockers = new ArrayList<>();
         step.pendingDependencies()
@@ -85,7 +85,7 @@ public final class ChangeProgress {
         return blockers;
     }
 
-    /** Something of the step that is in progress, or 0 where none is. */
+    /** Evaluates a metric of the current step, or returns 0 if no change is in progress. */
     private int stepMetric(ToIntFunction<StepProgress> metric) {
         ActiveChange active = activeChange();
         return active == null ? 0 : metric.applyAsInt(active.step());
@@ -96,7 +96,7 @@ public final class ChangeProgress {
         return reported == null ? TransferStatus.idle(cluster.topology().epoch()) : reported;
     }
 
-    /** What is being copied now. */
+    /** The partition transfers that are running. */
     List<ClusterDocument.Transfer> transfers() {
         return reportedProgress().running().stream().map(ChangeProgress::transfer).toList();
     }
@@ -110,7 +110,6 @@ public final class ChangeProgress {
                 running.keysTotal());
     }
 
-    /** Shows it as metrics. */
     public void registerMetrics(Meters meters) {
         meters.gauge(
                 "coterie.epoch",

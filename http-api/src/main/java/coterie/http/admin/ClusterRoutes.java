@@ -61,7 +61,7 @@ public record ClusterRoutes(
         exchange.sendJson(200, document);
     }
 
-    /** All of them, those that come or go among them. */
+    /** Lists all members, including those that are joining or leaving. */
     private List<ClusterDocument.Member> members(
             Ring ring, Membership membership, MetadataLogView metadataLog) {
         Map<NodeId, Integer> partitionCounts = new TreeMap<>();
@@ -86,7 +86,10 @@ public record ClusterRoutes(
         return members;
     }
 
-    /** A founder's zone is its own affair until the members agree on another. */
+    /**
+     * An initial member has the default zone in the metadata until a ring change sets one, so this
+     * node reports its own zone from its settings.
+     */
     private String zone(Member member) {
         boolean usesLocalZone =
                 member.id().equals(cluster.self()) && member.zone().equals(Member.DEFAULT_ZONE);
@@ -113,7 +116,7 @@ public record ClusterRoutes(
                 200, new RingDocument(ring.epoch().value(), n, progress.change(), partitions));
     }
 
-    /** Who holds a key. */
+    /** Returns the primaries and fallbacks of a key. */
     public void preferenceList(HttpExchange exchange, RequestTarget target) {
         Map<String, byte[]> parameters =
                 target.parseAllowedParameters(Set.of("bucket", "key", "n"));
@@ -151,7 +154,7 @@ public record ClusterRoutes(
         return value;
     }
 
-    /** The N that a query names, or else the default. */
+    /** Parses the query parameter n, or returns the default if it is absent. */
     static int parseN(ClusterView cluster, byte @Nullable [] text, BucketProperties defaults) {
         int members = cluster.eligibleOwnerCount();
         if (text == null) {

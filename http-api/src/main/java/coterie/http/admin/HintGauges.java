@@ -35,7 +35,7 @@ final class HintGauges {
                         "The age of the oldest hint, by target");
     }
 
-    /** Shows what is so now, until the next time. */
+    /** Updates the gauges, which keep their values until the next refresh. */
     synchronized void refresh() {
         long now = status.wallMillis();
         SortedMap<NodeId, HintBacklog> counts = new TreeMap<>();

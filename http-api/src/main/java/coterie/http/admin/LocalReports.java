@@ -42,7 +42,9 @@ public record LocalReports(
     static final MemberReports.Topic<WriteSample[]> SAMPLES =
             new MemberReports.Topic<>("samples", WriteSample[].class);
 
-    /** Of each kind, so that a report stays within its limit. */
+    /**
+     * Limits ordinary and strong buckets separately, so that a report stays within its size limit.
+     */
     static final int MAX_BUCKETS = 2_000;
 
     /** The buckets in which a node has keys. */

@@ -6,15 +6,12 @@ import org.jspecify.annotations.Nullable;
 /** Looks up the {@code HOST:PORT} addresses of members, as known to this node. Thread-safe. */
 public interface MemberAddresses {
 
-    /** Where clients find it, or null while its node has not said so yet. */
+    /** The member's address for clients, or null if the member has not announced it yet. */
     @Nullable String http(NodeId member);
 
-    /**
-     * What this node shares its fate with, as its operator says. Other members' zones come with the
-     * ring's changes.
-     */
+    /** This node's configured zone. The zones of other members come from the ring. */
     String localZone();
 
-    /** Where peers find it, or null while that is unknown. */
+    /** The member's address for peers, or null if it is unknown. */
     @Nullable String peer(NodeId member);
 }

@@ -21,9 +21,9 @@ public record MemberPatch(@Nullable Integer weight, @Nullable String zone) {
     private static final List<String> FIELDS = List.of("weight", "zone");
 
     /**
-     * Reads a document.
+     * Parses a request body.
      *
-     * @throws RequestRejectedException naming what is wrong with it
+     * @throws RequestRejectedException if the body is invalid
      */
     public static MemberPatch of(JsonNode document) {
         for (Map.Entry<String, JsonNode> field : document.properties()) {
@@ -68,7 +68,10 @@ public record MemberPatch(@Nullable Integer weight, @Nullable String zone) {
         return zone.strip();
     }
 
-    /** The wish that the member be so, whatever else it is by then. */
+    /**
+     * Returns the command that applies this patch to the member. A null attribute keeps the value
+     * that it has when the command is applied.
+     */
     public Command.SetMember of(NodeId memberId) {
         return new Command.SetMember(memberId, weight, zone);
     }

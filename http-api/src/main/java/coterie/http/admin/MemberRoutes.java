@@ -40,7 +40,6 @@ import java.util.stream.Stream;
  */
 public final class MemberRoutes {
 
-    /** The most bytes of a body. */
     public static final int MAX_BODY_BYTES = 4_096;
 
     private static final String PREFIX = "/v1/cluster/members/";
@@ -96,7 +95,7 @@ public final class MemberRoutes {
         RingChange of(NodeId id, byte[] body, boolean force);
     }
 
-    /** Lets a member hand over its partitions and go. */
+    /** Makes a member hand over its partitions and leave the cluster. */
     public void leave(HttpExchange exchange, RequestTarget target) {
         changeMembers(
                 exchange,
@@ -107,7 +106,7 @@ public final class MemberRoutes {
                 });
     }
 
-    /** Gives up a member that is dead. */
+    /** Removes a dead member, and abandons its data. */
     public void remove(HttpExchange exchange, RequestTarget target) {
         changeMembers(
                 exchange,
@@ -119,7 +118,7 @@ public final class MemberRoutes {
                 });
     }
 
-    /** Has a standby take a member's place. */
+    /** Replaces a member with a standby. */
     public void replace(HttpExchange exchange, RequestTarget target) {
         parseMemberId(target.path(), target.path().lastIndexOf('/'));
         changeMembers(
@@ -147,7 +146,7 @@ public final class MemberRoutes {
                 });
     }
 
-    /** Gives a member another weight or zone. What is not named stays as the members agreed. */
+    /** Changes a member's weight or zone. An omitted attribute keeps its value. */
     public void patch(HttpExchange exchange, RequestTarget target) {
         List<NodeId> ids = parseMemberIds(target.path(), target.path().length());
         ChangeOptions options = ChangeOptions.of(exchange, target, Set.of("dryRun"));
@@ -177,7 +176,7 @@ public final class MemberRoutes {
         }
     }
 
-    /** What the wish came to where it was granted. */
+    /** The ring change that results from an accepted patch. */
     private static RingChange resultingChange(Membership after, List<NodeId> ids) {
         PendingRingChange pending = after.pendingChange();
         return pending == null
@@ -209,7 +208,10 @@ public final class MemberRoutes {
                 });
     }
 
-    /** Lets strong keys that have lost too many replicas go on from what is left. */
+    /**
+     * Makes strong keys that have lost too many replicas available again, with the state of the
+     * remaining replicas.
+     */
     public void acceptLoss(HttpExchange exchange, RequestTarget target) {
         byte[] parameter =
                 target.parseAllowedParameters(Set.of("epoch")).getOrDefault("epoch", new byte[0]);
@@ -267,7 +269,7 @@ public final class MemberRoutes {
         return ids.getFirst();
     }
 
-    /** The ids in the path, which commas separate. */
+    /** Parses the comma-separated member ids in the path. */
     private static List<NodeId> parseMemberIds(String path, int end) {
         String names =
                 new String(
@@ -286,7 +288,7 @@ public final class MemberRoutes {
     }
 
     /**
-     * @param change what the command comes to, by what is agreed on after it
+     * @param change derives the resulting ring change from the metadata after the command
      */
     private void beginChange(
             HttpExchange exchange,
@@ -315,7 +317,7 @@ public final class MemberRoutes {
             ClusterMetadata before,
             PlanBuilder planBuilder) {
         if (options.dryRun()) {
-            // The claim of a large ring takes longer than an event loop may be held up.
+            // Assigning the partitions of a large ring takes too long for an event loop.
             exchange.context()
                     .owner()
                     .executeBlocking(() -> before.apply(command), false)
@@ -356,7 +358,10 @@ public final class MemberRoutes {
         }
     }
 
-    /** A living member would go on serving what was taken from it, until it heard. */
+    /**
+     * Rejects the removal of a reachable member unless it is forced, because that member would keep
+     * serving its partitions until it learned of its removal.
+     */
     private void rejectIfReachable(NodeId id, boolean force) {
         boolean isReachable = id.equals(cluster.self()) || cluster.isReachable(id);
         if (isReachable && !force && cluster.metadata().membership().member(id) != null) {

@@ -34,10 +34,11 @@ public final class MetadataProposer {
     }
 
     /**
-     * Has the command agreed on, and answers with a problem where it is not.
+     * Proposes the command, and responds with a problem if it is not accepted.
      *
-     * @param subject what stays as it is then, such as "the ring"
-     * @param onAccepted answers where it was granted; called on the exchange's loop
+     * @param subject what the command would change, such as "the ring", for the error message
+     * @param onAccepted sends the response to an accepted command; called on the exchange's event
+     *     loop
      */
     void propose(
             HttpExchange exchange,
@@ -54,8 +55,8 @@ public final class MetadataProposer {
     }
 
     /**
-     * The same for a command that version 0.1.0 would ignore. A new cluster needs a moment to know
-     * that it has no such member.
+     * Like {@link #propose}, for a command that version 0.1.0 would ignore. Waits until the cluster
+     * has established that no member runs that version, which takes a moment in a new cluster.
      */
     void proposeOnceUpgraded(
             HttpExchange exchange,
@@ -64,7 +65,8 @@ public final class MetadataProposer {
             String subject,
             Consumer<ClusterMetadata> onAccepted) {
         long remainingNanos = timeoutNanos - POLL_INTERVAL.toNanos();
-        // Members that run 0.2.0 or 0.3.0 lock version 0.1.0 out once the cluster has an id.
+        // Once the cluster has an id, members that run 0.2.0 or 0.3.0 reject nodes of version
+        // 0.1.0.
         if (cluster.metadata().id() != null) {
             propose(exchange, command, timeoutNanos, subject, onAccepted);
         } else if (remainingNanos > 0) {
@@ -120,7 +122,7 @@ public final class MetadataProposer {
         }
     }
 
-    /** The problem that tells why a wish was not granted. */
+    /** Converts the rejection of a command to a problem. */
     static Problem problem(RingChangeResult.Rejected rejected) {
         ProblemCode code =
                 switch (rejected.reason()) {
@@ -131,7 +133,9 @@ public final class MetadataProposer {
         return Problem.of(code, rejected.detail());
     }
 
-    /** Who votes, and which of them this node holds for unreachable. */
+    /**
+     * Builds a problem that lists the voters, and marks those that this node considers unreachable.
+     */
     private Problem quorumNotMet(String outcome, String detail) {
         List<NodeId> voters = changes.metadataLog().voters();
         Map<String, Object> states = new LinkedHashMap<>();

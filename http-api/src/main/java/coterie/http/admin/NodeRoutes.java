@@ -111,7 +111,7 @@ public final class NodeRoutes {
         legacyCounterNames.add(name.replace('.', '_'));
     }
 
-    /** The node in numbers. */
+    /** Returns the node's statistics. */
     public void node(HttpExchange exchange) {
         status.storage(shards ->
                 repairRoutes.refresh(exchange, () -> exchange.sendJson(200, node(shards))));
@@ -174,7 +174,10 @@ public final class NodeRoutes {
         }
     }
 
-    /** In Prometheus' text format; written on a worker, since it takes a few milliseconds. */
+    /**
+     * Returns the metrics in Prometheus text format. They are rendered on a worker thread, because
+     * that takes a few milliseconds.
+     */
     public void metrics(HttpExchange exchange) {
         status.storage(shards -> {
             latestStatistics = shards;

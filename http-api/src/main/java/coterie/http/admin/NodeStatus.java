@@ -22,7 +22,9 @@ public interface NodeStatus {
     /** The usable bytes of the file system that contains the data directory. Blocks. */
     long freeBytes() throws IOException;
 
-    /** Asks every storage shard for its counts; the listener is called on any thread, once. */
+    /**
+     * Collects the statistics of every storage shard. The listener is called once, on any thread.
+     */
     void storage(Consumer<List<StorageStatistics>> listener);
 
     /** Starts to shrink the node's files, unless that is in progress. */

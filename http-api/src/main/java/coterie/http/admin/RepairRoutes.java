@@ -38,7 +38,10 @@ public final class RepairRoutes {
         this.hintGauges = new HintGauges(cluster, status, meters);
     }
 
-    /** The hints held here per target, and what no hint covers. */
+    /**
+     * Returns this node's hints by target, and the replicas that may lack writes for which no hint
+     * exists.
+     */
     public void hints(HttpExchange exchange) {
         exchange.sendJson(200, new HintsDocument(hintTargets(), unverified()));
     }
@@ -56,12 +59,14 @@ public final class RepairRoutes {
                 .toList();
     }
 
-    /** A clock that was set back makes no negative ages. */
+    /** Never negative, even if the clock was set back. */
     static long ageSeconds(HintBacklog count, long nowMillis) {
         return Math.max(0, nowMillis - count.oldestCreatedAtMillis()) / 1000;
     }
 
-    /** One entry for each node and partition that only a comparison of replicas can clear. */
+    /**
+     * One entry for each node and partition that may lack writes until anti-entropy repair has run.
+     */
     List<Unverified> unverified() {
         SortedSet<Unverified> entries =
                 new TreeSet<>(
@@ -78,7 +83,7 @@ public final class RepairRoutes {
         return List.copyOf(entries);
     }
 
-    /** The same, as the partitions of each node. */
+    /** The partitions of {@link #unverified}, grouped by member. */
     Map<String, Set<Integer>> unverifiedByMember() {
         Map<String, Set<Integer>> entries = new TreeMap<>();
         for (Unverified entry : unverified()) {
@@ -87,18 +92,21 @@ public final class RepairRoutes {
         return entries;
     }
 
-    /** How the last round stands. */
+    /** Returns the progress of the latest anti-entropy round. */
     public void antiEntropy(HttpExchange exchange) {
         exchange.sendJson(200, status.antiEntropy());
     }
 
-    /** Begins a round, also where none begin by themselves. */
+    /** Starts an anti-entropy round, even if periodic rounds are disabled. */
     public void startRound(HttpExchange exchange) {
         status.startRound(round ->
                 exchange.runOnEventLoop(() -> exchange.sendJson(202, Map.of("round", round))));
     }
 
-    /** Asks the shards how their comparisons stand, for what the exchange shows next. */
+    /**
+     * Collects the current repair state from the shards, and then runs the callback on the
+     * exchange's event loop.
+     */
     void refresh(HttpExchange exchange, Runnable onRefreshed) {
         status.collectRepairState(state ->
                 exchange.runOnEventLoop(() -> {
@@ -108,7 +116,10 @@ public final class RepairRoutes {
                 }));
     }
 
-    /** The state of anti-entropy as it was at the last {@link #refresh}, pair by pair. */
+    /**
+     * The state of anti-entropy repair for each partition and peer, as of the last {@link
+     * #refresh}.
+     */
     NodeDocument.AntiEntropy antiEntropyDocument() {
         RepairStatus.RepairState state = latestState;
         long neverVerified = state.neverVerified();
@@ -134,7 +145,6 @@ public final class RepairRoutes {
         return millis == 0 ? null : Instant.ofEpochMilli(millis).toString();
     }
 
-    /** Shows the debt as metrics. */
     public void registerMetrics(Meters meters) {
         meters.gauge(
                 "coterie.unverified.partitions",

@@ -12,25 +12,28 @@ import java.util.function.IntConsumer;
 /** Provides the status of a node's hints, pending repairs and anti-entropy repair. Thread-safe. */
 public interface RepairStatus {
 
-    /** The hints that it holds, one entry for each target that has any, sorted by target. */
+    /** The hints that this node holds: one entry for each target that has any, sorted by target. */
     List<HintBacklog> hints();
 
-    /** With whom it has still to compare what. */
+    /** The pairs of peer and partition that still need a repair session. */
     SortedSet<PendingRepair> pendingRepairs();
 
-    /** The node's wall clock, by which the ages of hints and of comparisons go. */
+    /** The node's wall clock, from which the ages of hints and repairs are computed. */
     long wallMillis();
 
-    /** How far the last round of comparisons has come. */
+    /** The progress of the latest anti-entropy round. */
     AntiEntropyStatus antiEntropy();
 
-    /** Begins a round. The listener is called on any thread, once, with its number. */
+    /**
+     * Starts an anti-entropy round. The listener is called once, on any thread, with the round's
+     * number.
+     */
     void startRound(IntConsumer listener);
 
-    /** What work that nobody waits for may spend now. */
+    /** The current rate limit of background work. */
     long backgroundBytesPerSecond();
 
-    /** Asks every shard how its comparisons stand. The listener is called on any thread, once. */
+    /** Collects the repair state of every shard. The listener is called once, on any thread. */
     void collectRepairState(Consumer<RepairState> listener);
 
     /**
@@ -44,15 +47,18 @@ public interface RepairStatus {
      */
     record RepairState(List<PeerRepairStatus> sessions, int trustedTrees, int untrustedTrees) {
 
-        /** Before any shard was asked. */
+        /** The state before the first collection. */
         static final RepairState NONE = new RepairState(List.of(), 0, 0);
 
-        /** The pairs that were not seen to be equal since the process began. */
+        /**
+         * The number of pairs of partition and peer that have not been verified since the process
+         * started.
+         */
         public long neverVerified() {
             return sessions.stream().filter(session -> session.verifiedAtMillis() == 0).count();
         }
 
-        /** When the pair was seen to be equal whose time is longest ago, or 0 where none was. */
+        /** The oldest verification time among the verified pairs, or 0 if no pair is verified. */
         public long oldestVerifiedAtMillis() {
             return sessions.stream()
                     .mapToLong(PeerRepairStatus::verifiedAtMillis)

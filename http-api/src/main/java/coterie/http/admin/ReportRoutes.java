@@ -50,7 +50,10 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
 
     private record BucketName(String name, boolean strong) {}
 
-    /** Answers with a document that a worker makes of the reports. */
+    /**
+     * Gathers the members' reports, and responds with a document that is built from them on the
+     * worker thread.
+     */
     private <T> void gatherAndRespond(
             HttpExchange exchange,
             MemberReports.Topic<T> topic,

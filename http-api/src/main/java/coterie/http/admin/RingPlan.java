@@ -17,24 +17,24 @@ import coterie.storage.StorageStatistics;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Computes what a ring change moves. */
+/** Computes the partition transfers that a ring change causes, and estimates their size. */
 final class RingPlan {
 
     private RingPlan() {}
 
-    /** The name of the step that the membership is at. */
+    /** The name of the current step of the ring change, or "settled" if there is none. */
     static String step(Membership membership) {
         PendingRingChange pendingChange = membership.pendingChange();
         return pendingChange == null ? "settled" : Json.enumLabel(pendingChange.step());
     }
 
     /**
-     * What a change that was granted moves.
+     * Builds the plan of an accepted change.
      *
-     * @param before what was agreed on before
-     * @param after what is now
-     * @param self whose storage the estimate rests on
-     * @param storage what it holds
+     * @param before the metadata before the change
+     * @param after the metadata after the change was accepted
+     * @param self the node on whose data the size estimate is based
+     * @param storage the statistics of that node's shards
      */
     static PlanDocument of(
             RingChange change,
@@ -63,7 +63,7 @@ final class RingPlan {
                 rebalancePlan.transfers().stream().map(RingPlan::move).toList());
     }
 
-    /** A change that is being undone moves nothing: whoever had the partitions has them still. */
+    /** A cancellation moves nothing, because the previous owners still have their partitions. */
     static PlanDocument ofCancellation(ClusterMetadata before, ClusterMetadata after) {
         PendingRingChange cancelled = before.membership().pendingChange();
         ChangeDocument change = cancelled == null ? null : ChangeDocument.of(cancelled.change());
@@ -78,8 +78,8 @@ final class RingPlan {
     }
 
     /**
-     * As many copies as this node's own are on average; null where it has none to go by. What it
-     * holds for others counts little, and is left out.
+     * Estimates the bytes to transfer from the average size of this node's partitions, excluding
+     * hints. Returns null if this node stores no partitions.
      */
     private static @Nullable Long estimateBytes(
             int transferCount, Ring ring, int n, NodeId self, List<StorageStatistics> storage) {

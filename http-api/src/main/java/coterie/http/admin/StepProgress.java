@@ -39,15 +39,18 @@ record StepProgress(
 
     /** The reason why a step depends on a member. */
     enum Dependency {
-        /** It has replicas to make. */
+        /** The member must copy the data of its new replicas. */
         COPY,
-        /** Others compare with it the replicas that they make. */
+        /** Other members verify their new replicas against this member. */
         COMPARE,
-        /** It goes, once it has handed over what it holds. */
+        /** The member is leaving, and must first hand over its data. */
         HAND_OVER
     }
 
-    /** Of a step of which nobody has told yet. Both rings are walked. */
+    /**
+     * The progress of a step before the first report, computed by comparing the old and the new
+     * ring.
+     */
     static StepProgress initial(Membership membership, PendingRingChange pendingChange) {
         List<IncomingReplica> incomingReplicas =
                 IncomingReplica.between(membership.ring(), pendingChange.targetRing());
@@ -93,7 +96,7 @@ record StepProgress(
         return dependencies;
     }
 
-    /** With what the one that leads has told of this step. */
+    /** Returns a copy that includes a progress report from the leader. */
     StepProgress withReport(TransferStatus report, long nanos) {
         TransferStatus previous = latestReport == null ? report : latestReport;
         return new StepProgress(
@@ -112,7 +115,10 @@ record StepProgress(
                         report.running()));
     }
 
-    /** Those without whom the step cannot end; nobody once all replicas are made. */
+    /**
+     * The members that the step still depends on. Empty once all replicas are copied, unless the
+     * step includes a handover.
+     */
     SortedMap<NodeId, Dependency> pendingDependencies() {
         boolean isCopyComplete = latestReport != null && copiesLeft == 0;
         return isCopyComplete && !dependencies.containsValue(Dependency.HAND_OVER)
@@ -120,7 +126,7 @@ record StepProgress(
                 : dependencies;
     }
 
-    /** For operators; null while nobody has told. */
+    /** The progress for the API, or null before the first report. */
     ChangeDocument.@Nullable Progress document(long nowNanos) {
         if (latestReport == null) {
             return null;
@@ -134,7 +140,10 @@ record StepProgress(
                 secondsLeft(nowNanos));
     }
 
-    /** As if the rest went as fast as what was done since somebody first told, if any was. */
+    /**
+     * Extrapolates the rate since the first report. Returns null if no copy has finished since
+     * then.
+     */
     private @Nullable Long secondsLeft(long nowNanos) {
         if (copiesLeft == 0) {
             return 0L;

@@ -41,7 +41,7 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposer, Access
     private static final int MAX_BODY_BYTES = 4_096;
     private static final String PROPOSAL_SUBJECT = "the list of tokens";
 
-    /** Tells callers who they are taken for. */
+    /** Returns the name and roles of the authenticated caller. */
     public static void caller(HttpExchange exchange) {
         Credential caller = exchange.telemetry().caller();
         exchange.sendJson(
@@ -115,7 +115,8 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposer, Access
                     }
                     boolean isCertificate = body.path("certificate").asBoolean();
                     if (isCertificate && !access.acceptsCertificates()) {
-                        // As the first admin, it would lock everybody out.
+                        // If this unusable credential were the first admin, it would lock out all
+                        // clients.
                         throw conflict(
                                 "no client can present the certificate of '"
                                         + name
@@ -136,7 +137,7 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposer, Access
                 });
     }
 
-    /** The credential of a body, without a hash. */
+    /** Parses a request body into a credential that has no hash yet. */
     public static Credential parseCredential(String name, JsonNode body) {
         int expectedFieldCount = body.path("certificate").isBoolean() ? 2 : 1;
         if (!body.path("roles").isArray() || body.size() != expectedFieldCount) {
@@ -164,7 +165,10 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposer, Access
                 _ -> exchange.sendJson(200, response));
     }
 
-    /** Adds a token and revokes none, so a lost response locks nobody out. */
+    /**
+     * Adds a new token and keeps the old ones valid, so that the holder is not locked out if the
+     * response is lost.
+     */
     public void rotate(HttpExchange exchange, RequestTarget target) {
         String name = name(target);
         Credential newest = requireCredentials(name).getLast();
@@ -190,7 +194,10 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposer, Access
                                 state -> onRotated(exchange, state, newest, added, token)));
     }
 
-    /** A rotation must not bring back roles that were revoked while it was in progress. */
+    /**
+     * Responds with the new token, or revokes it if the previous token was revoked meanwhile. A
+     * rotation must not restore revoked roles.
+     */
     private void onRotated(
             HttpExchange exchange,
             ClusterMetadata state,
@@ -218,7 +225,8 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposer, Access
         ClusterMetadata state = cluster.metadata();
         List<Credential> credentials = TokenRotation.credentialsOf(name, state);
         if (credentials.size() > 1) {
-            // Revokes all of them or none, also for the last admin.
+            // Dry run, so that either all tokens are revoked or none, for example if the holder is
+            // the last admin.
             for (Credential credential : credentials) {
                 CommandResult result = state.apply(new Command.RevokeCredential(credential.name()));
                 if (result.rejection() != null) {
@@ -228,7 +236,8 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposer, Access
                 state = result.state();
             }
         }
-        // This node may be behind, so the log decides whether an unknown name exists.
+        // This node's metadata may be stale, so the metadata log decides whether an unknown name
+        // exists.
         revokeOldestTokens(
                 exchange, name, credentials.isEmpty() ? name : credentials.getFirst().name(), 0);
     }
@@ -237,14 +246,14 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposer, Access
         String name = name(target);
         List<Credential> credentials = requireCredentials(name);
         if (credentials.size() == 1) {
-            // Not a success: this node may not have heard of the rotation yet.
+            // Reported as an error, because this node may not have learned of the rotation yet.
             throw new RequestRejectedException(
                     Problem.notFound("'" + name + "' has no previous token"));
         }
         revokeOldestTokens(exchange, name, credentials.getFirst().name(), 1);
     }
 
-    /** Revokes a holder's tokens, oldest first, until so many are left. */
+    /** Revokes a holder's tokens, oldest first, until {@code keepCount} remain. */
     private void revokeOldestTokens(
             HttpExchange exchange, String holder, String oldest, int keepCount) {
         propose(

@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 public record BucketsDocument(List<Bucket> buckets, boolean complete) {
 
     /**
-     * One kind of keys in a bucket.
+     * The ordinary or the strong keys of a bucket.
      *
-     * @param properties null for strong keys and from version 0.2.0; a map, so that an export keeps
-     *     properties that only a newer node knows
+     * @param properties null for strong keys, and in responses of version 0.2.0; a map, so that an
+     *     export keeps properties that only a newer node knows
      */
     public record Bucket(String name, boolean strong, @Nullable Map<String, Object> properties) {
 

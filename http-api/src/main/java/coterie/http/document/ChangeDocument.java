@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A requested ring change. It has only the fields that its kind uses.
  *
- * @param parts one for each member, if the change names several
+ * @param by the standby that replaces the member
+ * @param dead whether the replaced member is treated as dead, and so hands over no data
+ * @param parts one change for each member, if the request names several members
  */
 @JsonInclude(Include.NON_NULL)
 public record ChangeDocument(
@@ -41,7 +43,12 @@ public record ChangeDocument(
             @Nullable Long bytes,
             @Nullable Long secondsLeft) {}
 
-    /** An unreachable member without which the step cannot end. */
+    /**
+     * An unreachable member that blocks the current step.
+     *
+     * @param to what the member is needed for: copy, compare or hand-over
+     * @param silentSeconds how long the member has been unreachable
+     */
     public record Blocker(String member, String to, long silentSeconds) {}
 
     public static ChangeDocument of(RingChange change) {

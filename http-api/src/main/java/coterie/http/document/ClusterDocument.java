@@ -3,7 +3,11 @@ package coterie.http.document;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /v1/cluster}: the members as one node sees them, and the ring change in progress. */
+/**
+ * {@code /v1/cluster}: the members as one node sees them, and the ring change in progress.
+ *
+ * @param dropping the members that still have to delete partitions that they no longer replicate
+ */
 public record ClusterDocument(
         String cluster,
         long epoch,

@@ -8,10 +8,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code /v1/node}: the statistics of one node.
+ * {@code /v1/node}: the statistics of one node. In the released field names, "exchanges" are repair
+ * sessions, "damaged" means corrupt, and "copies" is the replica count.
  *
- * @param operations the number of responses by method and class of status
- * @param strong null from version 0.1.0
+ * @param operations the number of responses by method and status class
+ * @param strong null in responses of version 0.1.0
  */
 public record NodeDocument(
         String id,

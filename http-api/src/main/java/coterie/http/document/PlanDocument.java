@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The response to a ring change or its dry run: what the change moves.
  *
- * @param change null if a node that had not yet heard of a change was asked to cancel it
- * @param cost left out of a cancellation
+ * @param change null in a cancellation if the node had not yet learned of the cancelled change
+ * @param cost null in a cancellation
  */
 public record PlanDocument(
         long epoch,
@@ -27,7 +27,7 @@ public record PlanDocument(
 
     public record Move(int partition, String from, String to) {}
 
-    /** The change, or one without kind and member if it is unknown. */
+    /** The change, or a placeholder with an empty kind and member if the change is unknown. */
     public ChangeDocument changeOrEmpty() {
         return change == null ? ChangeDocument.ofDeparture("", "", false) : change;
     }

@@ -5,7 +5,10 @@ import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /v1/cluster/ring}: the primaries of each partition. */
+/**
+ * {@code /v1/cluster/ring}: the primaries of each partition. During a ring change, {@code
+ * writesAlso} lists a second set of primaries that also receives writes.
+ */
 public record RingDocument(
         long epoch, int n, ChangeDocument.@Nullable InProgress change, List<Partition> partitions) {
 

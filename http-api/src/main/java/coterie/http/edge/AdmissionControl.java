@@ -17,11 +17,11 @@ public final class AdmissionControl {
     }
 
     /**
-     * Lets a request begin when its loop can bear it.
+     * Starts a request once its event loop has capacity, or rejects it as overloaded.
      *
-     * @param body released where the request does not begin: it is rejected, its client has gone
-     *     meanwhile, or the node fails on it; null where it has none
-     * @param onAdmitted takes the nanoseconds that it has
+     * @param body released if the request is rejected, its client has disconnected, or starting it
+     *     throws; null if the request has no body
+     * @param onAdmitted receives the remaining timeout in nanoseconds
      */
     public void admit(
             HttpExchange exchange,
@@ -38,7 +38,10 @@ public final class AdmissionControl {
                 });
     }
 
-    /** Calls either {@code onAdmitted} or {@code onShed}, now or in a later turn of the loop. */
+    /**
+     * Calls either {@code onAdmitted} or {@code onShed}, now or in a later iteration of the event
+     * loop.
+     */
     void admit(HttpExchange exchange, long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
         shedders.computeIfAbsent(exchange.context().nettyEventLoop(), LoadShedder::of)
                 .admit(

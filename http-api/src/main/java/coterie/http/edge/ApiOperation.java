@@ -13,19 +13,21 @@ public enum ApiOperation {
     UPDATE(RequiredRole.WRITE),
     DELETE(RequiredRole.WRITE),
     LIST(RequiredRole.READ),
-    /** Its route checks the role for each request. */
+    /** The route checks the role for each request in the batch. */
     BATCH(RequiredRole.ANY_ROLE),
     PREFIX_DELETE(RequiredRole.WRITE),
     CHANGES(RequiredRole.READ),
-    /** A read of one key that waits, and would distort the latency of reads. */
+    /**
+     * A long poll on one key. It is counted separately, because it would distort the read latency.
+     */
     WATCH(RequiredRole.READ),
     STRONG_GET(RequiredRole.READ),
     STRONG_PUT(RequiredRole.WRITE),
     STRONG_DELETE(RequiredRole.WRITE),
-    /** Its route looks at each key, as does that of a snapshot. */
+    /** The routes of transactions and snapshots check the role for each key. */
     TRANSACTION(RequiredRole.ANY_ROLE),
     SNAPSHOT(RequiredRole.ANY_ROLE),
-    /** Their route checks the role, since a lock's name need not be that of a bucket. */
+    /** The lock routes check the role, because a lock's name need not be a valid bucket name. */
     LOCK(RequiredRole.ANY_ROLE),
     LOCK_GET(RequiredRole.ANY_ROLE),
     BUCKET_GET(RequiredRole.READ),

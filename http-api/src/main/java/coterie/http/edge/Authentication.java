@@ -26,15 +26,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Authentication {
 
-    /** The first rejection of an address waits so long, and each further one twice as long. */
+    /** The delay of the first rejection for an address. It doubles with each further rejection. */
     static final long FIRST_DELAY_MILLIS = 50;
 
     private static final int MAX_DELAY_DOUBLINGS = 6;
     private static final int MAX_ADDRESSES = 10_000;
 
     /**
-     * An address that has failed more often than it takes to reach the longest delay gets one run
-     * of bcrypt in this time.
+     * Once an address has reached the maximum delay, it is limited to one bcrypt check per this
+     * interval.
      */
     private static final Duration THROTTLED_CHECK_INTERVAL = Duration.ofSeconds(1);
 
@@ -42,7 +42,9 @@ public final class Authentication {
     private static final Problem INVALID_TOKEN =
             unauthorized("the access token is invalid or was revoked");
 
-    /** A proxy with a login of its own passes the client's credentials on. */
+    /**
+     * Schemes that are ignored, because a proxy with its own login may forward such credentials.
+     */
     private static final Pattern PROXY_AUTH_SCHEMES =
             Pattern.compile("(?i)(Basic|Digest|Negotiate|NTLM) ");
 
@@ -63,8 +65,8 @@ public final class Authentication {
     Authentication(Vertx vertx, ClusterView cluster, Secrets rootTokens, Meters meters) {
         this.cluster = cluster;
         this.rootTokens = rootTokens;
-        // One thread, so that guesses never take more than a core; the limit of requests bounds its
-        // queue.
+        // A single thread, so that token guessing cannot use more than one core. The limit on
+        // requests in flight bounds its queue.
         this.bcryptWorker = vertx.createSharedWorkerExecutor("bcrypt", 1);
         this.rejections =
                 meters.counter(
@@ -80,7 +82,10 @@ public final class Authentication {
                 .build();
     }
 
-    /** Whether every caller has full access, because there are no access tokens. */
+    /**
+     * Whether authentication is disabled because no credentials exist. Every caller then has full
+     * access.
+     */
     public boolean isDisabled() {
         return cluster.metadata().credentials().isEmpty() && rootTokens.isEmpty();
     }
@@ -90,9 +95,13 @@ public final class Authentication {
         return isDisabled() ? ANONYMOUS_ADMIN : credentials().get(Credential.ANONYMOUS);
     }
 
-    /** Tells who asks, at once or later on the request's loop, or rejects the request. */
+    /**
+     * Identifies the caller, or rejects the request. The callback runs immediately or later on the
+     * request's event loop.
+     */
     public void identify(HttpExchange exchange, Consumer<Credential> onIdentified) {
-        // Read first, so that a change during the identification is noticed later.
+        // Captured before the verification, so that a later recheck detects credentials that
+        // changed in between.
         Map<String, Credential> checkedCredentials = credentials();
         verify(
                 exchange,
@@ -156,14 +165,18 @@ public final class Authentication {
         if (credential.hash().equals(previous.hash())) {
             return previous;
         }
-        // A node that knew no tokens yet has not verified this one, which may be valid.
+        // If authentication was disabled when the request began, its token was never verified and
+        // may be valid, so the client should retry.
         throw new RequestRejectedException(
                 previous.equals(ANONYMOUS_ADMIN)
                         ? Problem.notReady("access control was turned on; repeat the request")
                         : INVALID_TOKEN);
     }
 
-    /** The bearer token: null if the request has no credentials, and empty if it has other ones. */
+    /**
+     * The bearer token: null if the request has no credentials, and empty if it uses an unknown
+     * scheme.
+     */
     private static @Nullable String token(HttpExchange exchange) {
         String header = exchange.request().getHeader(HttpHeaders.AUTHORIZATION);
         if (header == null || PROXY_AUTH_SCHEMES.matcher(header).lookingAt()) {
@@ -206,7 +219,8 @@ public final class Authentication {
                         verdict ->
                                 exchange.resume(() -> {
                                     switch (verdict) {
-                                        // It may have been revoked meanwhile.
+                                        // Verified again, because the token may have been revoked
+                                        // during the check.
                                         case VALID -> verify(exchange, onIdentified);
                                         case INVALID -> reject(exchange);
                                         case UNCHECKED ->

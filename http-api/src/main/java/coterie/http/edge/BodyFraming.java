@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 public final class BodyFraming {
 
     /**
-     * How long the rest of a rejected body is read and dropped, so that its sender can read why.
+     * How long the rest of a rejected body is read and discarded, so that the client can read the
+     * error.
      */
     private static final long MAX_DRAIN_MILLIS = 10_000;
 
@@ -39,8 +40,8 @@ public final class BodyFraming {
     }
 
     /**
-     * @throws RequestRejectedException where a proxy might see the body end elsewhere (RFC 9112,
-     *     §6.3), or the client expects what is unknown here (RFC 9110, §10.1.1)
+     * @throws RequestRejectedException if a proxy could disagree about where the body ends (RFC
+     *     9112, §6.3), or the Expect header is unsupported (RFC 9110, §10.1.1)
      */
     void check(ClientConnection client) {
         if (request.headers().contains(HttpHeaders.TRANSFER_ENCODING)) {
@@ -64,7 +65,7 @@ public final class BodyFraming {
         }
     }
 
-    /** Asks the client to send the body that it holds back. */
+    /** Sends {@code 100 Continue} if the client waits for it. */
     void sendContinue() {
         if (expectsContinue() && !continueSent) {
             continueSent = true;
@@ -76,28 +77,32 @@ public final class BodyFraming {
         return "100-continue".equalsIgnoreCase(expectation());
     }
 
-    /** HTTP/1.0 knows of no expectations, and its clients take {@code 100} for the answer. */
+    /**
+     * Ignores Expect in HTTP/1.0, whose clients would mistake {@code 100} for the final response.
+     */
     private @Nullable String expectation() {
         return request.version() == HttpVersion.HTTP_1_0
                 ? null
                 : request.getHeader(HttpHeaders.EXPECT);
     }
 
-    /** Has the answer say that the connection ends with it. HTTP/2 forbids that header. */
+    /**
+     * Adds {@code Connection: close} to the response, except in HTTP/2, which forbids that header.
+     */
     public void setConnectionClose() {
         if (!isMultiplexed()) {
             request.response().headers().set(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
         }
     }
 
-    /** Ends the connection, or this request's stream of it. */
+    /** Closes the connection or, in HTTP/2, resets this request's stream. */
     void disconnect() {
         var _ = isMultiplexed() ? request.response().reset() : request.connection().close();
     }
 
     /**
-     * Has a rejection sent, and keeps order on the connection if the request's body is still on its
-     * way.
+     * Sends a rejection. If the request body has not been read completely, drains it or
+     * disconnects.
      */
     void reject(boolean isTooLarge, Runnable respond) {
         boolean bodyPending = !request.isEnded() && declaresBody();
@@ -121,8 +126,8 @@ public final class BodyFraming {
     }
 
     /**
-     * A connection that were closed on a client that still sends would be reset, and the answer
-     * lost with it.
+     * Discards the rest of the body. Closing while the client still sends would reset the
+     * connection, and the client would lose the response.
      */
     private void drain(boolean closeAfterwards) {
         long timer = context.owner().setTimer(MAX_DRAIN_MILLIS, _ -> disconnect());

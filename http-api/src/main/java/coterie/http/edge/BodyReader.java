@@ -21,10 +21,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BodyReader {
 
-    /** Up to here a body's memory is taken at once as announced; beyond, as it arrives. */
+    /**
+     * The buffer is preallocated from Content-Length up to this size, and then grows as data
+     * arrives.
+     */
     private static final int MAX_PREALLOCATED_BYTES = 2 * 1024;
 
-    /** So much of the body must come within each {@code connections.slow-timeout}. */
+    /**
+     * The minimum number of body bytes that must arrive within each {@code
+     * connections.slow-timeout}.
+     */
     static final int MIN_PROGRESS_BYTES = 4_096;
 
     private static final byte[] EMPTY = {};
@@ -40,7 +46,8 @@ public final class BodyReader {
     private @Nullable Future<?> progressTimer;
 
     /**
-     * @param onBody takes the body. Its bytes count against the budget until {@link #release}
+     * @param onBody receives the complete body, which counts against the client's quota until
+     *     {@link #release}
      */
     BodyReader(HttpExchange exchange, int limitBytes, Consumer<byte[]> onBody) {
         this.exchange = exchange;
@@ -49,9 +56,9 @@ public final class BodyReader {
     }
 
     /**
-     * Collects a small body.
+     * Reads a small body, and releases its quota immediately.
      *
-     * @param onBody takes it, and may throw {@link RequestRejectedException}
+     * @param onBody receives the complete body, and may throw {@link RequestRejectedException}
      */
     public static void read(HttpExchange exchange, int limitBytes, Consumer<byte[]> onBody) {
         readAndRetain(
@@ -64,15 +71,16 @@ public final class BodyReader {
     }
 
     /**
-     * Collects a body that counts against the budget until it is released.
+     * Reads a body that counts against the client's quota until it is released.
      *
-     * @param onBody takes it with its reader; where it throws, the body is released
+     * @param onBody receives the complete body and its reader; if it throws, the body is released
      */
     public static void readAndRetain(
             HttpExchange exchange, int limitBytes, BiConsumer<byte[], BodyReader> onBody) {
-        // The consumer needs the reader itself, to give the body's bytes back to the budget.
+        // The callback needs the reader itself, to release the body's quota.
         BodyReader[] reader = new BodyReader[1];
-        // A body for which there is never room is too large, and not worth sending again.
+        // A body that exceeds the entire quota is rejected as too large, because a retry could
+        // never succeed.
         long quotaBytes = exchange.client().quotas().bytesIn().limit();
         reader[0] =
                 new BodyReader(
@@ -115,7 +123,9 @@ public final class BodyReader {
         scheduleProgressCheck();
     }
 
-    /** What is wrong with the body itself, or null where the client has gone. */
+    /**
+     * The problem for a malformed body, or null if the failure means that the client disconnected.
+     */
     private static @Nullable Problem malformed(Throwable failure) {
         return failure instanceof NumberFormatException || failure instanceof DecoderException
                 ? Problem.badRequest(
@@ -161,7 +171,7 @@ public final class BodyReader {
             abort(tooLarge("the body", limitBytes));
             return;
         }
-        // A body that fills its memory exactly needs no last copy.
+        // Capping the buffer at the declared length avoids a final copy.
         int maxBytes = total <= declaredBytes ? (int) declaredBytes : limitBytes;
         if (total > bytes.length && !grow(Math.max(total, Math.min(maxBytes, 2 * bytes.length)))) {
             return;
@@ -192,7 +202,7 @@ public final class BodyReader {
             return;
         }
         if (exchange.isDone()) {
-            abort(null); // a part of it could not be taken in
+            abort(null); // handling an earlier chunk failed
             return;
         }
         isDone = true;
@@ -202,7 +212,7 @@ public final class BodyReader {
 
     /**
      * Inflates the complete body. The result has the same size limit, and replaces the body in the
-     * budget.
+     * quota.
      *
      * @throws RequestRejectedException if it is corrupt or too large
      */
@@ -242,13 +252,12 @@ public final class BodyReader {
         }
     }
 
-    /** The body's bytes are no longer needed, or will be freed by others: they count no more. */
+    /** Stops counting the body against the client's quota. */
     public void release() {
         exchange.client().quotas().bytesIn().release(bytes.length);
         bytes = EMPTY;
     }
 
-    /** The same, where there may have been no body. */
     public static void releaseIfAny(@Nullable BodyReader body) {
         if (body != null) {
             body.release();

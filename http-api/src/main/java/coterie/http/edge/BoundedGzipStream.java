@@ -5,7 +5,10 @@ import java.io.IOException;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 
-/** Bounds the recursion of {@link GZIPInputStream}, which calls itself for each empty member. */
+/**
+ * Prevents a stack overflow in {@link GZIPInputStream}. A gzip stream is a sequence of members (RFC
+ * 1952), and {@code read} calls itself recursively for each empty one.
+ */
 final class BoundedGzipStream extends GZIPInputStream {
     private static final int MAX_DEPTH = 16;
 

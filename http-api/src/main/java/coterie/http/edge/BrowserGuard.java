@@ -45,7 +45,7 @@ public record BrowserGuard(boolean localHostsOnly) {
     }
 
     /**
-     * @throws RequestRejectedException where the request may be another page's
+     * @throws RequestRejectedException if the request may come from a page of another origin
      */
     void check(HttpServerRequest request) {
         String site = request.getHeader(SEC_FETCH_SITE);
@@ -58,7 +58,8 @@ public record BrowserGuard(boolean localHostsOnly) {
             throw rejected(
                     "Sec-Fetch-Site is '" + site + "', but cross-origin requests are not allowed");
         }
-        // A proxy may have changed the Host, so the browser's own word counts where it gives one.
+        // A proxy may have rewritten Host, so Origin is compared with it only if Sec-Fetch-Site is
+        // absent.
         if (site == null
                 && origin != null
                 && !isSameOrigin(origin, request.authority())
@@ -91,7 +92,7 @@ public record BrowserGuard(boolean localHostsOnly) {
                         || origin.equalsIgnoreCase("https://" + host));
     }
 
-    /** Nobody can register these. */
+    /** An attacker cannot register any of these names in public DNS. */
     private static boolean isLocal(String host) {
         return NetUtil.isValidIpV4Address(host)
                 || host.startsWith("[")

@@ -59,19 +59,19 @@ public final class ClientConnection {
         return channel.attr(KEY).get();
     }
 
-    /** Nothing was read yet. */
+    /** Called before anything has been read from the connection. */
     void onAccepted() {
         PartialFrameCounter.attach(channel, headerLimiter::addPartialFrameBytes);
     }
 
-    /** The handshake of TLS, if there is one, is over. */
+    /** Called once the TLS handshake, if any, has finished. */
     void onHttpReady() {
         headerLimiter.attach();
     }
 
     /**
-     * Further requests get this problem, and the connection is closed once it has had the time to
-     * read that.
+     * Rejects further requests with this problem, and closes the connection after a delay that lets
+     * the client read the response.
      */
     void rejectAndClose(Problem problem) {
         if (rejection == null) {
@@ -82,7 +82,10 @@ public final class ClientConnection {
         }
     }
 
-    /** The connection of a request whose head has just ended. */
+    /**
+     * Returns the connection of a request whose headers have just arrived. For HTTP/2, also counts
+     * their memory.
+     */
     static ClientConnection forNewRequest(HttpServerRequest request) {
         ClientConnection client = ((ConnectionBase) request.connection()).channel().attr(KEY).get();
         if (request.version() == HttpVersion.HTTP_2) {
@@ -92,8 +95,8 @@ public final class ClientConnection {
     }
 
     /**
-     * Other streams keep a connection of HTTP/2 from being idle, so an answer that nobody reads
-     * needs a time-out of its own.
+     * Closes the connection if a response is not read in time. The idle timeout is not enough,
+     * because other streams can keep an HTTP/2 connection active.
      */
     void startSendTimeout(Future<Void> sent, long chunks) {
         var timer =
@@ -143,7 +146,9 @@ public final class ClientConnection {
         return certificateName;
     }
 
-    /** Closes below Vert.x, which would wait for a client that does not read. */
+    /**
+     * Closes the Netty channel directly, because Vert.x would wait for a client that does not read.
+     */
     void forceClose() {
         if (channel.isOpen()) {
             forcedCloses.increment();

@@ -14,8 +14,8 @@ import java.util.concurrent.ConcurrentHashMap;
 final class ClientQuotas {
 
     /**
-     * So many connections beyond the limit are told why, and asked for the node's health; further
-     * ones are just closed.
+     * This many connections beyond the limit still get an error response, and can query the node's
+     * health. Further ones are closed immediately.
      */
     private static final int MAX_EXCESS_CONNECTIONS = 64;
 
@@ -41,7 +41,8 @@ final class ClientQuotas {
     private final Counter forcedCloses;
 
     /**
-     * @param maxValueBytes for which there is room whatever the limits say
+     * @param maxValueBytes a request body of this size always fits the quota, however low the
+     *     limits are
      */
     ClientQuotas(ClientLimits limits, int maxValueBytes, Meters meters) {
         this.limits = limits;
@@ -73,7 +74,7 @@ final class ClientQuotas {
                         "Connections closed for being too many or too slow");
     }
 
-    /** A connection counts from the first time that it is asked for until it is closed. */
+    /** Registers the connection on first use. It counts against the quotas until it is closed. */
     ClientConnection connectionOf(Channel channel) {
         ClientConnection existing = ClientConnection.attachedTo(channel);
         return existing == null ? register(channel) : existing;

@@ -41,7 +41,7 @@ public record Expiry(String originalText, long ttlMillis, long expiresAtMillis) 
                 HeaderValues.singleValue(headers, EXPIRES));
     }
 
-    /** Parses the headers of a touch, which must have one of them. */
+    /** Parses the headers of a touch (PATCH), which must have one of the two expiry headers. */
     public static Expiry ofTouch(MultiMap headers) {
         Expiry expiry = of(headers);
         if (expiry.equals(BUCKET_DEFAULT)) {

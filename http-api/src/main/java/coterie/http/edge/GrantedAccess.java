@@ -32,12 +32,15 @@ final class GrantedAccess {
         this.checkedCredentials = checkedCredentials;
     }
 
-    /** Adds a check that the caller has passed. It throws {@link RequestRejectedException}. */
+    /**
+     * Adds a check that the caller has already passed. The check fails by throwing {@link
+     * RequestRejectedException}.
+     */
     void add(Consumer<Credential> check) {
         checks.add(check);
     }
 
-    /** Why the request has lost its access, or null. A loss is permanent. */
+    /** Returns why access is now denied, or null if it is still granted. A denial is permanent. */
     @Nullable Problem recheck() {
         Map<String, Credential> current = credentials.get();
         if (denial == null && !current.equals(checkedCredentials)) {

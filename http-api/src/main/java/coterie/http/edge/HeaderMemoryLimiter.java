@@ -21,26 +21,35 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the memory that one connection's request headers use. It counts incomplete headers, and
- * the headers of queued and running requests. The first two kinds have not reached a route yet, so
- * they are counted before and after the decoder. Confined to the connection's event loop.
+ * the headers of queued and running requests. Incomplete and queued requests have not reached a
+ * route yet, so handlers before and after Netty's HTTP decoder do the counting. Confined to the
+ * connection's event loop.
  */
 final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
 
-    /** About what a decoded request and each of its headers take beside their text. */
+    /**
+     * The approximate memory of a decoded request, and of each header, in addition to their text.
+     */
     private static final int REQUEST_OVERHEAD_BYTES = 768;
 
     private static final int HEADER_OVERHEAD_BYTES = 128;
 
-    /** An unfinished head may be all short lines, each of which is a header in memory already. */
+    /**
+     * The estimated memory per byte of incomplete headers. They may consist of many short lines,
+     * each of which is already an object in memory.
+     */
     private static final int MEMORY_PER_INCOMPLETE_HEADER_BYTE = 32;
 
-    /** A decoder's buffer doubles as it fills. */
+    /** The estimated memory per buffered byte, because a decoder's buffer doubles as it fills. */
     private static final int MEMORY_PER_BUFFERED_BYTE = 2;
 
-    /** So much is not counted, so that an ordinary request never meets the limit here. */
+    /**
+     * This many bytes per connection do not count against the quota, so that a normal request is
+     * never rejected.
+     */
     private static final int QUOTA_EXEMPT_BYTES = 4_096;
 
-    /** The most that framing takes around a chunk, or between two requests. */
+    /** The maximum size of the framing around a chunk, or between two requests. */
     private static final int FRAMING_BYTES = 12;
 
     private final Channel channel;
@@ -87,8 +96,8 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf bytes = (ByteBuf) message;
-        // A closed connection is freed only after the loop has read all others, so it is not
-        // decoded first.
+        // Closes before decoding, because a closed connection's memory is freed only after the
+        // event loop has read all other connections.
         if (!isInBody && isOverLimit() && hasManyLines(bytes)) {
             bytes.release();
             forceClose.run();
@@ -109,7 +118,7 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
         hasDecoded = true;
         isInBody = !(message instanceof LastHttpContent);
         if (message instanceof HttpRequest request) {
-            // Their size() counts each name once.
+            // HttpHeaders.size() would count a repeated name only once.
             int lines = 0;
             for (var headers = request.headers().iteratorCharSequence();
                     headers.hasNext();
@@ -133,13 +142,17 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** The decoders of TLS and HTTP/2 hold so many more bytes back, or fewer. */
+    /**
+     * Records a positive or negative change in the bytes that the TLS and HTTP/2 decoders buffer.
+     */
     void addPartialFrameBytes(long bytes) {
         partialFrameBytes += bytes;
         updateUsage();
     }
 
-    /** A request has come over HTTP/2, which has none waiting behind another. */
+    /**
+     * Counts the headers of an HTTP/2 request. Such requests are never queued behind each other.
+     */
     void onHttp2Request(MultiMap headers) {
         List<Map.Entry<String, String>> lines = headers.entries();
         addRequest(
@@ -155,7 +168,10 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
         decodedBytes += REQUEST_OVERHEAD_BYTES + textBytes + (long) HEADER_OVERHEAD_BYTES * lines;
     }
 
-    /** Each request gives back the average, which comes to the same in the end. */
+    /**
+     * Sizes are not tracked per request, so this releases the average. The total reaches zero with
+     * the last response.
+     */
     void onResponded() {
         // A rejected request stays in memory while the rest of its body is dropped.
         isDraining = isInBody && pendingRequests == 1;
@@ -165,7 +181,7 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Brings the allowance and the time-out up to date. */
+    /** Updates the quota and the timeout for incomplete headers. */
     void updateUsage() {
         if (isReading) {
             return;
@@ -196,7 +212,10 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Whoever alone is over the limit goes on, or a small limit would let no long head through. */
+    /**
+     * A connection that is the quota's only user may exceed it. Otherwise a small limit would block
+     * all large headers. Acquiring 0 bytes only checks whether the quota is exceeded.
+     */
     private boolean isOverLimit() {
         return quota.used() > countedBytes && quota.acquireOrGetRejection(0) != null;
     }

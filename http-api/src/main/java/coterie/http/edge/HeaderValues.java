@@ -14,15 +14,15 @@ public final class HeaderValues {
     static final int DEFAULT_TIMEOUT_MS = 5_000;
     public static final int MAX_TIMEOUT_MS = 60_000;
 
-    /** As far as a number counts that has more digits than any allowed one. */
+    /** The value at which parsing saturates. It is above every allowed range. */
     private static final int SATURATED_VALUE = 1_000_000_000;
 
     private HeaderValues() {}
 
     /**
-     * After how long the request fails.
+     * Parses the request's timeout.
      *
-     * @throws RequestRejectedException where that is out of range
+     * @throws RequestRejectedException if it is out of range
      */
     public static long timeoutNanos(MultiMap headers) {
         String timeout = singleValue(headers, TIMEOUT_MS);
@@ -38,8 +38,8 @@ public final class HeaderValues {
     }
 
     /**
-     * The header's value, or null. Two of them contradict each other or are a mistake, and to take
-     * either would answer with a guarantee that the client may not have meant.
+     * The header's value, or null if it is absent. A repeated header is rejected, because picking
+     * one value could give a guarantee that the client did not intend.
      */
     public static @Nullable String singleValue(MultiMap headers, CharSequence name) {
         String text = headers.get(name);
@@ -49,7 +49,7 @@ public final class HeaderValues {
         return text;
     }
 
-    /** The number, or one that is far out of any range where it has too many digits. */
+    /** Parses a decimal integer, saturating at {@link #SATURATED_VALUE}. */
     public static int parseInt(CharSequence header, String text, String allowed) {
         boolean negative = text.startsWith("-");
         int value = 0;
@@ -72,12 +72,15 @@ public final class HeaderValues {
                 header + " is '" + text + "', but must be " + allowed);
     }
 
-    /** Whether {@code If-None-Match} says that the client has what the tag names. */
+    /** Whether {@code If-None-Match} lists this entity tag. */
     public static boolean matchesIfNoneMatch(HttpExchange exchange, String tag) {
         return matchesEntityTag(joinedValues(exchange, HttpHeaders.IF_NONE_MATCH), tag);
     }
 
-    /** A list may come in several lines, which mean the same as one (RFC 9110, §5.3). */
+    /**
+     * Joins the values of a repeated list header (RFC 9110, §5.3). Returns null if the header is
+     * absent.
+     */
     public static @Nullable String joinedValues(HttpExchange exchange, CharSequence header) {
         String first = exchange.headers().get(header);
         if (first == null) {
@@ -88,11 +91,11 @@ public final class HeaderValues {
     }
 
     /**
-     * Whether one of the tags that a condition lists is this one. A {@code W/} is ignored: nodes
-     * send no weak tags, so it comes from a proxy that compressed the same value.
+     * Whether a condition lists this entity tag. A {@code W/} prefix is ignored: nodes send no weak
+     * tags, so it comes from a proxy that compressed the same value.
      *
-     * @param condition the text of {@code If-Match} or {@code If-None-Match}, or null where there
-     *     is none
+     * @param condition the value of {@code If-Match} or {@code If-None-Match}, or null if the
+     *     header is absent
      */
     public static boolean matchesEntityTag(@Nullable String condition, String tag) {
         return condition != null && (condition.strip().equals("*") || condition.contains(tag));

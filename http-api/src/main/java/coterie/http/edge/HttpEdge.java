@@ -35,23 +35,24 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HttpEdge {
 
-    /** The most bytes of a request's headers together. */
+    /** The maximum total size of a request's headers. */
     public static final int MAX_HEADER_BYTES = 32 * 1024;
 
-    /** The most bytes of a request line: a key of 400 bytes, each escaped, and room. */
+    /**
+     * The maximum size of a request line. It fits a fully escaped key of 400 bytes, with a margin.
+     */
     public static final int MAX_LINE_BYTES = 8 * 1024;
 
     /**
-     * The most bytes that a connection is read ahead of the answer that is due on it. What a client
-     * sends beyond waits in the sockets, so that nobody fills the memory with requests and nobody
-     * is cut off for being ahead.
+     * The maximum bytes read from a connection while a response is pending. Further pipelined data
+     * waits in the socket buffers, so it neither fills the heap nor gets the client disconnected.
      */
     static final int READ_AHEAD_BYTES = 64 * 1024;
 
     private static final RecvByteBufAllocator READ_ALLOCATOR =
             new AdaptiveRecvByteBufAllocator(64, 2048, READ_AHEAD_BYTES).maxMessagesPerRead(1);
 
-    /** How long what is still on its way is awaited before an invalid request is answered. */
+    /** How long to wait for the rest of an invalid request before responding. */
     private static final long LINGER_MILLIS = 50;
 
     private static final int MAX_STREAMS = 128;
@@ -94,10 +95,10 @@ public final class HttpEdge {
     }
 
     /**
-     * A server for this API, which is still to be bound.
+     * Creates an unbound server for this API.
      *
      * @param tls null for plain HTTP
-     * @param onConnection told of each connection
+     * @param onConnection called for each new connection
      */
     public HttpServer createServer(
             @Nullable ServerSSLOptions tls, Consumer<HttpConnection> onConnection) {
@@ -106,10 +107,11 @@ public final class HttpEdge {
                         .setMaxHeaderSize(MAX_HEADER_BYTES)
                         .setMaxInitialLineLength(MAX_LINE_BYTES)
                         .setHandle100ContinueAutomatically(false)
-                        // Who asks to go on in HTTP/2 is answered in HTTP/1.1, as RFC 9110, §7.8,
-                        // allows.
+                        // A request to upgrade to HTTP/2 gets an HTTP/1.1 response, as RFC 9110,
+                        // §7.8, allows.
                         .setHttp2ClearTextEnabled(false)
-                        // With either, Netty closes a connection that is 128 requests ahead.
+                        // With either kind of WebSocket compression, Netty closes a connection that
+                        // has 128 pipelined requests.
                         .setPerFrameWebSocketCompressionSupported(false)
                         .setPerMessageWebSocketCompressionSupported(false)
                         .setCompressionSupported(false)
@@ -139,23 +141,25 @@ public final class HttpEdge {
                 });
     }
 
-    /** Counts a connection on which nothing was read yet, so that its TLS has limits, too. */
+    /**
+     * Registers a connection before anything is read from it, so that the limits also cover its TLS
+     * handshake.
+     */
     public void onAccepted(Channel channel) {
         channel.config().setRecvByteBufAllocator(READ_ALLOCATOR);
         clientQuotas.connectionOf(channel).onAccepted();
     }
 
-    /** How many requests have begun and not ended. */
     public int requestsInFlight() {
         return meter.requestsInFlight();
     }
 
-    /** How many answers are on their way out. */
+    /** The number of responses that are not yet completely written to their sockets. */
     public int unsentResponses() {
         return meter.unsentResponses();
     }
 
-    /** Where an API adds its paths, before any server is bound. */
+    /** The builder to which an API adds its paths, before any server is bound. */
     public RouterBuilder routes() {
         return routes;
     }
@@ -207,8 +211,9 @@ public final class HttpEdge {
     }
 
     /**
-     * Vert.x rejects a Host with a zone or a mapped IPv4 address ({@code [fe80::1%eth0]}, {@code
-     * [::ffff:10.0.0.1]}). Nothing here depends on which it is.
+     * Replaces an IPv6 Host with {@code [::1]}, because Vert.x rejects one with a zone or a mapped
+     * IPv4 address ({@code [fe80::1%eth0]}, {@code [::ffff:10.0.0.1]}). No route depends on the
+     * actual address.
      */
     private static void replaceIpv6Host(MultiMap headers) {
         String host = headers.get(HttpHeaders.HOST);
@@ -218,7 +223,7 @@ public final class HttpEdge {
         }
     }
 
-    /** Answers what is not HTTP as this server takes it. The connection is closed afterwards. */
+    /** Responds to a request that cannot be parsed as HTTP, and then closes the connection. */
     private void handleInvalid(HttpServerRequest request) {
         Throwable cause = request.decoderResult().cause();
         Problem problem =
@@ -242,7 +247,7 @@ public final class HttpEdge {
             exchange.formatErrorsWith(api::reject);
         }
         exchange.framing().setConnectionClose();
-        // What is still on its way is read and dropped meanwhile; a close at once would reset the
+        // Incoming data is discarded during the delay. Closing immediately would reset the
         // connection.
         exchange.context()
                 .owner()

@@ -31,16 +31,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HttpExchange implements Completable<Void> {
 
-    /** Shorter answers are never rejected: the rejection would take as much. */
+    /**
+     * Responses up to this size are exempt from the quota check, because a rejection would be as
+     * large.
+     */
     static final int SMALL_RESPONSE_BYTES = 1_024;
 
     /**
-     * Longer bodies leave in pieces of this size, each of which is a sign of life where a client
-     * takes minutes for them all.
+     * Larger bodies are written in chunks of this size, so that a slow download counts as activity
+     * on the connection.
      */
     public static final int CHUNK_BYTES = 256 * 1024;
 
-    /** Counted in the place of a status where the client has gone before an answer. */
+    /** The status that is recorded if the client disconnects before the response. */
     private static final int CLIENT_DISCONNECTED = 0;
 
     static final CharSequence PROBLEM_TYPE = HttpHeaders.createOptimized(Problem.CONTENT_TYPE);
@@ -114,9 +117,9 @@ public final class HttpExchange implements Completable<Void> {
     }
 
     /**
-     * Counts the request among those in flight until it is answered.
+     * Counts the request as in flight until it has a response.
      *
-     * @throws RequestRejectedException where they are too many
+     * @throws RequestRejectedException if too many requests are in flight
      */
     void acquireRequestSlot() {
         Problem rejection = client.quotas().requests().acquireOrGetRejection(1);
@@ -158,7 +161,10 @@ public final class HttpExchange implements Completable<Void> {
         }
     }
 
-    /** Throws {@link RequestRejectedException} while unsent responses exceed their limit. */
+    /**
+     * Throws {@link RequestRejectedException} while unsent responses exceed their quota. Acquiring
+     * 0 bytes only checks the quota.
+     */
     public void requireResponseCapacity() {
         Problem rejection = client.quotas().bytesOut().acquireOrGetRejection(0);
         if (rejection != null) {
@@ -167,9 +173,9 @@ public final class HttpExchange implements Completable<Void> {
     }
 
     /**
-     * Counts the request among the watchers instead of the requests, until it ends.
+     * Counts the request against the quota of watchers instead of requests, until it ends.
      *
-     * @param cleanUp runs once, when the request has its response or its client has gone
+     * @param cleanUp runs once, when the request has its response or its client has disconnected
      * @throws RequestRejectedException if there are too many watchers
      */
     public void moveToWatcherQuota(Runnable cleanUp) {
@@ -186,8 +192,8 @@ public final class HttpExchange implements Completable<Void> {
     }
 
     /**
-     * Goes on with a request that was paused. Its body flows only after this turn, once it has a
-     * reader.
+     * Resumes a paused request. Its body is delivered only after the task has run, so the task can
+     * install a reader.
      */
     void resume(Runnable task) {
         runOnEventLoop(() -> {
@@ -200,7 +206,10 @@ public final class HttpExchange implements Completable<Void> {
         });
     }
 
-    /** Has a worker do what would hold the loop up, and goes on with its result. */
+    /**
+     * Runs blocking work on a worker thread, and passes its result to the callback on the event
+     * loop.
+     */
     public <T> void runBlocking(Callable<T> work, Consumer<T> onResult) {
         context.executeBlocking(work, false)
                 .onComplete(
@@ -209,16 +218,17 @@ public final class HttpExchange implements Completable<Void> {
     }
 
     /**
-     * Attempts the task on the connection's event loop, behind what waits there, so that messages
-     * to replicas leave first.
+     * Runs the task with {@link #runGuarded} on the connection's event loop. It is always queued,
+     * so that pending messages to replicas are sent first.
      */
     public void runOnEventLoop(Runnable task) {
         context.nettyEventLoop().execute(() -> runGuarded(task));
     }
 
     /**
-     * The same for a task that answers with so many bytes. Many may wait for one turn, so large
-     * ones count as answers meanwhile, and are rejected beyond their limit.
+     * Like {@link #runOnEventLoop(Runnable)}, for a task that sends a response of this size. Many
+     * tasks may be queued, so large responses count against the response quota while they wait, and
+     * are rejected if it is exceeded.
      */
     public void runOnEventLoop(long bytes, Runnable task) {
         if (bytes < CHUNK_BYTES) {
@@ -239,8 +249,8 @@ public final class HttpExchange implements Completable<Void> {
     }
 
     /**
-     * Runs a step towards the answer, on the connection's event loop. One that rejects the request,
-     * or that the node fails on, becomes the answer itself.
+     * Runs a step of the request, and converts any exception to an error response. Must be called
+     * on the connection's event loop.
      */
     public void runGuarded(Runnable task) {
         try {
@@ -250,7 +260,7 @@ public final class HttpExchange implements Completable<Void> {
         }
     }
 
-    /** The request is rejected, or the node itself failed on it. */
+    /** Responds with the problem of a rejection, or with {@code 500} for any other exception. */
     public void handleFailure(Throwable failure) {
         if (failure instanceof RequestRejectedException rejected) {
             sendProblem(rejected.problem());
@@ -258,12 +268,12 @@ public final class HttpExchange implements Completable<Void> {
         }
         telemetry.logFailure(failure);
         if (!isDone() && !response.headWritten()) {
-            response.headers().clear(); // they spoke of another answer
+            response.headers().clear(); // drops the failed response's headers
         }
         sendProblem(Problem.internal());
     }
 
-    /** Whether an answer was given, or nobody is there to read one. */
+    /** Whether the response has ended or the client has disconnected. */
     public boolean isDone() {
         return response.ended() || response.closed();
     }
@@ -274,16 +284,15 @@ public final class HttpExchange implements Completable<Void> {
     }
 
     /**
-     * Names the representation that is to be sent. A cache may keep it, and has to ask with this
-     * tag each time, so that what it serves is as fresh and rests on as many replicas as was asked
-     * for. Nothing else is kept by anybody.
+     * Sets the ETag, which allows caching. A cache must revalidate on every use, so its copy meets
+     * the request's quorum. Responses without an ETag are never cached.
      */
     public HttpExchange entityTag(String tag) {
         hasEntityTag = true;
         return header(HttpHeaders.ETAG, tag);
     }
 
-    /** Answers with a status alone. */
+    /** Responds without a body. */
     public void end(int status) {
         if (!isDone()) {
             prepareHeaders(status);
@@ -292,7 +301,10 @@ public final class HttpExchange implements Completable<Void> {
         markFinished(status);
     }
 
-    /** Answers with a body, or for HEAD with its length. The bytes are handed over. */
+    /**
+     * Responds with a body or, for HEAD, with only its length. The caller must not modify the array
+     * afterwards.
+     */
     public void end(int status, CharSequence contentType, byte[] body) {
         Problem rejection = status < 400 ? checkReadResponse(body.length) : null;
         if (rejection != null) {
@@ -304,7 +316,10 @@ public final class HttpExchange implements Completable<Void> {
         markFinished(status);
     }
 
-    /** Only a read can be rejected this late, because a write must report what it has done. */
+    /**
+     * Returns a problem if a read has lost access or exceeds the response quota, and otherwise
+     * null. Writes are never rejected this late, because they must report their outcome.
+     */
     private @Nullable Problem checkReadResponse(int bytes) {
         if (!method().equals(HttpMethod.GET) && telemetry.operation() != ApiOperation.SNAPSHOT) {
             return null;
@@ -324,7 +339,7 @@ public final class HttpExchange implements Completable<Void> {
         }
     }
 
-    /** What every answer says. */
+    /** Sets the status and the headers common to all responses. */
     public void prepareHeaders(int status) {
         telemetry.addResponseHeaders(status, response.headers());
         if (status != 204) {
@@ -360,19 +375,19 @@ public final class HttpExchange implements Completable<Void> {
         }
     }
 
-    /** The last byte of the answer has left, or never will. */
+    /** Called when the response is completely written, or writing it has failed. */
     @Override
     public void complete(@Nullable Void unused, @Nullable Throwable failure) {
         meter.recordResponseSent();
         client.quotas().bytesOut().release(unsentBytes);
     }
 
-    /** Nobody is there to read an answer. */
+    /** Finishes the request without a response, because the client has disconnected. */
     public void abandon() {
         markFinished(CLIENT_DISCONNECTED);
     }
 
-    /** Counts the request as answered, once. */
+    /** Releases the request's quotas and records its telemetry. Idempotent. */
     public void markFinished(int status) {
         if (!finished) {
             finished = true;
@@ -388,12 +403,12 @@ public final class HttpExchange implements Completable<Void> {
         }
     }
 
-    /** Answers with a JSON document. */
+    /** Responds with a JSON document. */
     public void sendJson(int status, Object document) {
         end(status, JSON_TYPE, Json.bytes(document));
     }
 
-    /** Answers with a problem. */
+    /** Responds with a problem. */
     public void sendProblem(Problem problem) {
         if (isDone()) {
             abandon();
@@ -434,7 +449,10 @@ public final class HttpExchange implements Completable<Void> {
                 && ServerSentEvents.isAcceptedByClient(headers());
     }
 
-    /** Other streams have no way to say why they end, and a stalled client would not read it. */
+    /**
+     * Ends a started response after an error. Only an event stream can report the problem, so other
+     * streams and stalled clients are disconnected.
+     */
     private void endStream(Problem problem) {
         if (!isEventStream() || response.writeQueueFull()) {
             framing.disconnect();

@@ -31,7 +31,10 @@ public final class Json {
 
     private static final JsonMapper MAPPER = JsonMapper.builder(FACTORY).build();
 
-    /** Trees are printed and compared recursively. Stored values never become trees. */
+    /**
+     * Limits nesting, because JSON trees are printed and compared recursively. It does not affect
+     * stored values, which are never parsed into trees.
+     */
     private static final int MAX_TREE_DEPTH = 32;
 
     private static final JsonFactory TREE_FACTORY =
@@ -46,7 +49,10 @@ public final class Json {
                     .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                     .with(StreamReadFeature.STRICT_DUPLICATE_DETECTION);
 
-    /** Within the parser's messages: it names its own settings where it has no file to name. */
+    /**
+     * Matches the location in Jackson's error messages, which mentions a parser setting if the
+     * source is not a file.
+     */
     private static final Pattern SOURCE_LOCATION =
             Pattern.compile("\\[Source: [^\\]]*; (line: [^\\]]*)]");
 
@@ -66,7 +72,7 @@ public final class Json {
         return TIME_FORMAT.format(Instant.ofEpochMilli(millis));
     }
 
-    /** The bytes of a document made of records, maps, lists, texts and numbers. */
+    /** Serializes a document of records, maps, lists, strings and numbers. */
     public static byte[] bytes(Object document) {
         try {
             return MAPPER.writeValueAsBytes(document);
@@ -76,9 +82,9 @@ public final class Json {
     }
 
     /**
-     * The object that the bytes are, all of them.
+     * Parses exactly one JSON object.
      *
-     * @throws RequestRejectedException where they are none, or name a member twice
+     * @throws RequestRejectedException if the bytes are anything else, or a field is repeated
      */
     public static JsonNode parseObject(byte[] bytes) {
         JsonNode tree;
@@ -93,17 +99,17 @@ public final class Json {
         return tree;
     }
 
-    /** A constant as documents spell it, such as {@code hand-over}. */
+    /** The spelling of an enum constant in documents, such as {@code hand-over}. */
     public static String enumLabel(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** Why a body is rejected that the parser could not read. */
+    /** The rejection of a body that cannot be parsed. */
     public static RequestRejectedException notJson(IOException e) {
         return RequestRejectedException.badRequest("the body is not JSON: " + reason(e));
     }
 
-    /** The parser's message, for the author of the text. */
+    /** The parser's error message, without Jackson's internals. */
     public static String reason(IOException e) {
         String message =
                 e instanceof JsonProcessingException json

@@ -11,18 +11,18 @@ public final class KeyPath {
     private KeyPath() {}
 
     /**
-     * The bucket that a path like {@code /v1/kv/{bucket}} names.
+     * Parses the bucket of a path like {@code /v1/kv/{bucket}}.
      *
-     * @throws RequestRejectedException where it breaks the rules
+     * @throws RequestRejectedException if the name is invalid
      */
     public static String bucket(String path) {
         return bucket(path, bucketStart(path), path.length());
     }
 
     /**
-     * The key that a path like {@code /v1/kv/{bucket}/{key}} names, decoded once.
+     * Parses the key of a path like {@code /v1/kv/{bucket}/{key}}, percent-decoding it once.
      *
-     * @throws RequestRejectedException where bucket or key break their rules
+     * @throws RequestRejectedException if the bucket or the key is invalid
      */
     public static Key key(String path) {
         int start = bucketStart(path);
@@ -40,7 +40,10 @@ public final class KeyPath {
         return Key.of(bucket, key);
     }
 
-    /** The bucket that a path like {@code /v1/WORD/NAME} or {@code /v1/WORD/NAME/KEY} is about. */
+    /**
+     * Parses the bucket of a path like {@code /v1/RESOURCE/BUCKET} or {@code
+     * /v1/RESOURCE/BUCKET/KEY}.
+     */
     public static String targetBucket(String path) {
         int start = bucketStart(path);
         int slash = path.indexOf('/', start);
@@ -52,9 +55,9 @@ public final class KeyPath {
     }
 
     /**
-     * The bucket's name in a part of a path.
+     * Parses a bucket name from a range of a path.
      *
-     * @throws RequestRejectedException where it breaks the rules
+     * @throws RequestRejectedException if the name is invalid
      */
     public static String bucket(String path, int from, int to) {
         String raw = path.substring(from, to);

@@ -23,17 +23,16 @@ import java.util.function.LongSupplier;
  */
 final class LoadShedder {
 
-    /** How many requests begin in a turn of the loop, which then takes some milliseconds. */
+    /** Starting this many requests makes an iteration take a few milliseconds. */
     static final int MAX_STARTS_PER_ITERATION = 64;
 
     /**
-     * The part of its time that a request waits, at most. What is left must do for the way through
-     * the sockets and loops that are as busy, and a write's context ages while it waits, so that it
-     * makes a sibling.
+     * A request waits for at most its timeout divided by this. The rest is needed for other sockets
+     * and event loops, which are equally busy. Waiting also makes a write's context stale, which
+     * creates siblings.
      */
     static final int MAX_WAIT_DIVISOR = 8;
 
-    /** How many requests wait at most. */
     static final int MAX_WAITING = 8192;
 
     private final Executor endOfIteration;
@@ -47,8 +46,9 @@ final class LoadShedder {
             long enqueuedNanos, long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {}
 
     /**
-     * @param endOfIteration runs a task on the loop once what was read in this turn is dealt with
-     * @param nextIteration runs a task on the loop after it has looked for something to read again
+     * @param endOfIteration runs a task on the event loop after this iteration's input has been
+     *     handled
+     * @param nextIteration runs a task on the event loop after its next poll for input
      */
     LoadShedder(Executor endOfIteration, Executor nextIteration, LongSupplier nanoClock) {
         this.endOfIteration = endOfIteration;
@@ -65,10 +65,10 @@ final class LoadShedder {
     }
 
     /**
-     * Lets a request begin, now or in a later turn, or sheds it.
+     * Starts a request, now or in a later iteration, or sheds it.
      *
-     * @param timeoutNanos how much time it has from now on
-     * @param onAdmitted takes what is left of that
+     * @param timeoutNanos the request's timeout, counted from now
+     * @param onAdmitted receives the remaining timeout
      */
     void admit(long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
         if (startedCount < MAX_STARTS_PER_ITERATION && waiting.isEmpty()) {

@@ -5,7 +5,9 @@ public final class Numbers {
 
     private Numbers() {}
 
-    /** The number, {@link Integer#MAX_VALUE} where it is greater, or -1 where the text is none. */
+    /**
+     * Returns the number, capped at {@link Integer#MAX_VALUE}, or -1 if the text is not a number.
+     */
     public static int parseNonNegative(String text) {
         long value = 0;
         for (int i = 0; i < text.length(); i++) {

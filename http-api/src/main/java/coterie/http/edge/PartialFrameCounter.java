@@ -16,7 +16,7 @@ import java.util.function.LongConsumer;
  */
 abstract sealed class PartialFrameCounter extends ChannelInboundHandlerAdapter {
 
-    /** So many bytes tell a frame's length and kind, in either protocol. */
+    /** In both protocols, this many bytes contain a frame's length and type. */
     private static final int HEADER_BYTES = 5;
 
     private final LongConsumer onBufferedDelta;
@@ -27,8 +27,9 @@ abstract sealed class PartialFrameCounter extends ChannelInboundHandlerAdapter {
     private long retainedBytes;
 
     /**
-     * @param onBufferedDelta hears how many more bytes are held, or fewer
-     * @param prefaceBytes come before the first frame
+     * @param onBufferedDelta receives each positive or negative change in the number of buffered
+     *     bytes
+     * @param prefaceBytes the number of bytes before the first frame
      */
     private PartialFrameCounter(LongConsumer onBufferedDelta, int prefaceBytes) {
         this.onBufferedDelta = onBufferedDelta;
@@ -36,7 +37,10 @@ abstract sealed class PartialFrameCounter extends ChannelInboundHandlerAdapter {
         this.headerBytesSeen = prefaceBytes == 0 ? 0 : HEADER_BYTES;
     }
 
-    /** Counts on both sides of the connection's TLS, if it has any and has read nothing yet. */
+    /**
+     * Installs counters before and after the TLS handler, if there is one. Must be called before
+     * anything is read.
+     */
     static void attach(Channel channel, LongConsumer onBufferedDelta) {
         ChannelHandlerContext context = channel.pipeline().context(SslHandler.class);
         if (context != null) {
@@ -58,7 +62,7 @@ abstract sealed class PartialFrameCounter extends ChannelInboundHandlerAdapter {
     /** How many bytes follow the header. */
     abstract int bodyBytes(long header);
 
-    /** Whether the decoder keeps what it has beyond the end of this frame. */
+    /** Whether the message continues in the next frame, so that the decoder retains this frame. */
     abstract boolean isContinued(long header);
 
     @Override
@@ -98,7 +102,7 @@ abstract sealed class PartialFrameCounter extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Forgets what was kept beyond the end of its frame. */
+    /** Stops counting the retained frames. */
     final void release() {
         onBufferedDelta.accept(-retainedBytes);
         retainedBytes = 0;
@@ -120,7 +124,7 @@ abstract sealed class PartialFrameCounter extends ChannelInboundHandlerAdapter {
             return (int) (header & 0xFFFF);
         }
 
-        /** A message of the handshake may have many records. */
+        /** A handshake message may span many records. */
         @Override
         boolean isContinued(long header) {
             return !handshake.isDone();

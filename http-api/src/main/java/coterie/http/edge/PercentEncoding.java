@@ -22,9 +22,9 @@ public final class PercentEncoding {
     /**
      * Decodes a part of a request target, once.
      *
-     * @param text characters up to 255, each a byte as it came over the wire
-     * @param subject names the offender in an error
-     * @throws RequestRejectedException where a {@code %} is not followed by two hexadecimal digits
+     * @param text one character, up to 255, for each byte received
+     * @param subject names the text in an error message
+     * @throws RequestRejectedException if a {@code %} is not followed by two hexadecimal digits
      */
     public static byte[] decodeTarget(String text, int from, int to, String subject) {
         byte[] bytes = new byte[to - from];
@@ -47,11 +47,11 @@ public final class PercentEncoding {
     }
 
     /**
-     * Decodes the form that stands in documents, and in the values of {@code prefix} and {@code
+     * Decodes the form that is used in documents, and in the values of {@code prefix} and {@code
      * after}.
      *
-     * @param text UTF-8 with {@code %XX} in it
-     * @throws RequestRejectedException where a {@code %} is not followed by two hexadecimal digits
+     * @param text UTF-8 that may contain {@code %XX}
+     * @throws RequestRejectedException if a {@code %} is not followed by two hexadecimal digits
      */
     public static byte[] decodeText(byte[] text, String subject) {
         String bytesAsChars = new String(text, StandardCharsets.ISO_8859_1);
@@ -59,9 +59,9 @@ public final class PercentEncoding {
     }
 
     /**
-     * The key's bytes from the form that stands in documents.
+     * Decodes a key from the form that is used in documents.
      *
-     * @throws IllegalArgumentException where a {@code %} is not followed by two hexadecimal digits
+     * @throws IllegalArgumentException if a {@code %} is not followed by two hexadecimal digits
      */
     public static byte[] decode(String text) {
         try {
@@ -71,10 +71,7 @@ public final class PercentEncoding {
         }
     }
 
-    /**
-     * The form for documents: {@code %} and what is not valid UTF-8 as {@code %XX}, all else as it
-     * is.
-     */
+    /** Encodes for documents: only {@code %} and invalid UTF-8 become {@code %XX}. */
     public static String encode(byte[] bytes) {
         CharsetDecoder decoder =
                 StandardCharsets.UTF_8
@@ -97,7 +94,10 @@ public final class PercentEncoding {
         }
     }
 
-    /** The form for the path of a request: all but unreserved characters as {@code %XX}. */
+    /**
+     * Encodes for a request path: everything except letters, digits and {@code -_~} becomes {@code
+     * %XX}.
+     */
     public static String encodeForTarget(byte[] bytes) {
         StringBuilder text = new StringBuilder(bytes.length + 16);
         for (byte b : bytes) {
@@ -128,7 +128,10 @@ public final class PercentEncoding {
         text.append('%').append(HEX[(b >> 4) & 0xF]).append(HEX[b & 0xF]);
     }
 
-    /** The digit's value, or a negative number that stays negative when shifted and joined. */
+    /**
+     * The digit's value, or -1 if it is invalid. A byte that is combined from an invalid digit is
+     * then negative too.
+     */
     private static int hex(char c) {
         if (c >= '0' && c <= '9') {
             return c - '0';

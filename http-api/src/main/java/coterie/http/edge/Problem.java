@@ -67,19 +67,19 @@ public record Problem(
                 .withHeader("Allow", allowed);
     }
 
-    /** With one member more at its end. */
+    /** Returns a copy with an appended field. */
     public Problem with(String field, @Nullable Object value) {
         Map<String, @Nullable Object> updated = new LinkedHashMap<>(fields);
         updated.put(field, value);
         return new Problem(code, detail, updated, headers);
     }
 
-    /** With the members that name a key. */
+    /** Returns a copy with the fields {@code bucket} and {@code key}. */
     public Problem withKey(Key key) {
         return with("bucket", key.bucket()).with("key", PercentEncoding.encode(key.bytes()));
     }
 
-    /** With a further clause at the end of its detail. */
+    /** Returns a copy with the advice appended to its detail. */
     public Problem withAdvice(String advice) {
         return new Problem(code, detail + "; " + advice, fields, headers);
     }
@@ -90,7 +90,6 @@ public record Problem(
         return new Problem(code, detail, fields, updated);
     }
 
-    /** The document's bytes. */
     public byte[] toJson() {
         Map<String, @Nullable Object> document = new LinkedHashMap<>();
         document.put("type", TYPE_PREFIX + code.code());

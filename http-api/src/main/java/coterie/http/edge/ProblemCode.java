@@ -37,7 +37,6 @@ public enum ProblemCode {
         this.title = title;
     }
 
-    /** The HTTP status that goes with it. */
     public int status() {
         return status;
     }
@@ -47,7 +46,7 @@ public enum ProblemCode {
         return code;
     }
 
-    /** The same for every problem of the kind. */
+    /** A summary that is the same for all problems of this type. */
     public String title() {
         return title;
     }

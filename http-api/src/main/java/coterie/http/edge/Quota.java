@@ -15,7 +15,7 @@ final class Quota {
     private final AtomicLong used = new AtomicLong();
 
     /**
-     * @param resource is counted, for problems
+     * @param resource the name of the resource, for error messages
      */
     Quota(String resource, long limit) {
         this(resource, limit, null);
@@ -27,12 +27,15 @@ final class Quota {
         this.parent = parent;
     }
 
-    /** A client's part; what it takes counts here, too. */
+    /** Creates a client's share of this quota. Its usage also counts against this quota. */
     Quota newChild(int percent, long minLimit) {
         return new Quota(resource, Math.max(minLimit, (long) (limit * (percent / 100.0))), this);
     }
 
-    /** Takes so much, or nothing; returns why not, or null. */
+    /**
+     * Acquires the full amount and returns null, or acquires nothing and returns the problem. An
+     * amount of 0 checks whether the limit is already exceeded.
+     */
     @Nullable Problem acquireOrGetRejection(long amount) {
         Problem rejection =
                 used.addAndGet(amount) > limit
@@ -44,7 +47,7 @@ final class Quota {
         return rejection;
     }
 
-    /** Takes what is in use already, whatever the limit. */
+    /** Counts an amount that is already in use, even if it exceeds the limit. */
     void forceAcquire(long amount) {
         used.addAndGet(amount);
         if (parent != null) {

@@ -13,37 +13,29 @@ public final class ReadinessGate {
     private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
 
     /**
-     * A closed gate.
+     * Creates a closed gate.
      *
-     * @param reason for people, such as "starting"
+     * @param reason a human-readable reason, such as "starting"
      */
     public ReadinessGate(String reason) {
         this.closedReason = reason;
     }
 
-    /** From now on requests are taken, unless the gate was closed permanently. */
+    /** Starts accepting requests, unless the gate was closed permanently. */
     public synchronized void open() {
         if (!isPermanentlyClosed) {
             closedReason = null;
         }
     }
 
-    /**
-     * Says again why no requests are taken yet.
-     *
-     * @param reason for people
-     */
+    /** Changes the human-readable reason of a gate that has not opened yet. */
     public synchronized void updateClosedReason(String reason) {
         if (!isPermanentlyClosed && closedReason != null) {
             closedReason = reason;
         }
     }
 
-    /**
-     * From now on no request is taken any more.
-     *
-     * @param reason for people
-     */
+    /** Closes the gate permanently, with a human-readable reason. */
     public synchronized void close(String reason) {
         isPermanentlyClosed = true;
         closedReason = reason;
@@ -63,10 +55,7 @@ public final class ReadinessGate {
         return () -> listeners.remove(task);
     }
 
-    /**
-     * From now on no request is taken any more, and whoever sends one is asked to close the
-     * connection.
-     */
+    /** Closes the gate permanently, and makes rejections carry {@code Connection: close}. */
     public synchronized void drain() {
         draining = true;
         if (!isPermanentlyClosed) {
@@ -74,17 +63,15 @@ public final class ReadinessGate {
         }
     }
 
-    /** Whether requests are taken. */
     public boolean isOpen() {
         return closedReason == null;
     }
 
-    /** Whether it never opens again. */
     public synchronized boolean isPermanentlyClosed() {
         return isPermanentlyClosed;
     }
 
-    /** Why requests are rejected, or null while they are taken. */
+    /** Why requests are rejected, or null while the gate is open. */
     public @Nullable String closedReason() {
         return closedReason;
     }

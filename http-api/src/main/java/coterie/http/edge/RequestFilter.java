@@ -52,7 +52,11 @@ public record RequestFilter(BrowserGuard browserGuard, Authentication authentica
                 });
     }
 
-    /** A client that sends ahead and reads nothing would pile its answers up here. */
+    /**
+     * Applies backpressure, because the responses of a client that pipelines without reading would
+     * accumulate in memory. Closes the connection if the response quota is already exceeded, which
+     * acquiring 0 bytes checks.
+     */
     private void pauseUntilWritable(HttpExchange exchange, RouterBuilder.Endpoint endpoint) {
         HttpServerResponse response = exchange.request().response();
         exchange.request().pause();

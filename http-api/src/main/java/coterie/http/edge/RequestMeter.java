@@ -25,7 +25,7 @@ import java.util.stream.DoubleStream;
 /** Counts and times responses, by method and status class. Thread-safe. */
 public final class RequestMeter {
 
-    /** Timed each on its own; the last one stands for all others. */
+    /** The methods that have their own timers. The last entry represents all other methods. */
     private static final List<HttpMethod> METHODS =
             List.of(
                     HttpMethod.GET,
@@ -44,7 +44,7 @@ public final class RequestMeter {
                     ApiOperation.DYNAMODB_READ,
                     ApiOperation.SNAPSHOT);
 
-    /** Locks are left out, since they wait on purpose. */
+    /** Lock requests are excluded, because their waiting time would distort the latencies. */
     private static final Set<ApiOperation> WRITES =
             Set.of(
                     ApiOperation.PUT,
@@ -117,22 +117,20 @@ public final class RequestMeter {
         requestsInFlight.incrementAndGet();
     }
 
-    /** How many requests have begun and not ended. */
     int requestsInFlight() {
         return requestsInFlight.get();
     }
 
-    /** An answer was given whose last byte has not left yet. */
+    /** Counts a response that is not yet completely written to its socket. */
     void recordResponseQueued() {
         unsentResponses.incrementAndGet();
     }
 
-    /** Such a one has left, or its client has gone. */
+    /** Called when a queued response is completely written, or its client has disconnected. */
     void recordResponseSent() {
         unsentResponses.decrementAndGet();
     }
 
-    /** How many answers are on their way out. */
     int unsentResponses() {
         return unsentResponses.get();
     }
@@ -179,7 +177,10 @@ public final class RequestMeter {
                         .toList());
     }
 
-    /** Counts the requests of these kinds, and adds their histograms to one by milliseconds. */
+    /**
+     * Returns the number of requests for these operations, and adds their latencies to the
+     * histogram, which is keyed by milliseconds.
+     */
     private long addToHistogramAndCount(Set<ApiOperation> operations, Map<Double, Long> histogram) {
         long count = 0;
         for (ApiOperation operation : operations) {
@@ -210,7 +211,7 @@ public final class RequestMeter {
         return index < 0 ? METHODS.size() - 1 : index;
     }
 
-    /** Answers by method and class of status, those alone that were given. */
+    /** The number of responses by method and status class, without zero counts. */
     public Map<String, Map<String, Long>> responseCounts() {
         Map<String, Map<String, Long>> counts = new LinkedHashMap<>();
         for (int m = 0; m < METHODS.size(); m++) {

@@ -14,7 +14,10 @@ import java.util.Set;
  */
 public record RequestTarget(String path, String query) {
 
-    /** Splits the target; of the absolute form ({@code http://host/path}) the path counts. */
+    /**
+     * Splits a target into path and query. The scheme and host of an absolute target ({@code
+     * http://host/path}) are ignored.
+     */
     public static RequestTarget of(String uri) {
         String target = uri;
         if (!uri.startsWith("/") && uri.contains("://")) {
@@ -29,11 +32,10 @@ public record RequestTarget(String path, String query) {
     }
 
     /**
-     * The query's parameters, their values decoded once. A {@code +} is a space, as HTML forms and
-     * most HTTP libraries write it.
+     * The query parameters, with their values decoded once. A {@code +} is a space, as HTML forms
+     * and most HTTP libraries write it.
      *
-     * @param allowedNames the names that are allowed
-     * @throws RequestRejectedException where a name is not known or given twice, or an escape is
+     * @throws RequestRejectedException if a name is not allowed or is repeated, or an escape is
      *     malformed
      */
     public Map<String, byte[]> parseAllowedParameters(Set<String> allowedNames) {

@@ -92,7 +92,10 @@ public final class RequestTelemetry {
         auditedAction = action + " " + subject.replaceAll("[^!-~]", "?");
     }
 
-    /** The request may already have changed something, so it is audited despite its 401. */
+    /**
+     * Records that the caller lost access during the request. The request may already have changed
+     * something, so it is audited despite its 401.
+     */
     void markAccessLost() {
         hasLostAccess = true;
     }
@@ -106,10 +109,10 @@ public final class RequestTelemetry {
     }
 
     /**
-     * What is to follow the request through the replicas of its key, or null where nobody asks for
-     * that.
+     * Creates a trace of the request's steps on the replicas. Returns null if neither an
+     * explanation nor a span needs one.
      *
-     * @param n of the request, or null for that of its key
+     * @param n the N of the request, or null for the key's default
      */
     public @Nullable RequestTrace startTrace(Key key, @Nullable Integer n, boolean isStrong) {
         String explain = request.getHeader(EXPLAIN);
@@ -131,7 +134,8 @@ public final class RequestTelemetry {
     }
 
     /**
-     * Adds to the answer what the client has asked for, and the id where a log or a trace has it.
+     * Adds the diagnostic headers: ignored headers, the requested explanation, and the request id
+     * if the client sent one or it appears in a log or trace.
      */
     void addResponseHeaders(int status, MultiMap headers) {
         sinks.unknownHeaders().report(request.headers(), headers);
@@ -147,7 +151,7 @@ public final class RequestTelemetry {
         }
     }
 
-    /** Made on demand, since most requests stand in no log. */
+    /** The request id. It is generated lazily, because most requests are not logged. */
     public String id() {
         if (id == null) {
             String clientId = request.getHeader(REQUEST_ID_HEADER);
@@ -164,7 +168,10 @@ public final class RequestTelemetry {
         return id;
     }
 
-    /** Told before it is done, since the node may die before it knows the outcome. */
+    /**
+     * Audits a command before it is proposed, because the node may crash before it knows the
+     * outcome.
+     */
     public void auditProposal(Command command, Runnable onLogged) {
         log(() -> AUDIT.info("proposes {}", command));
         var _ = Logging.whenFlushed(AUDIT_TIMEOUT).thenRun(onLogged);
@@ -203,7 +210,7 @@ public final class RequestTelemetry {
         return Objects.requireNonNullElse(auditedAction, request.method() + " " + request.uri());
     }
 
-    /** Strangers are counted and not logged, or anybody could fill the disk. */
+    /** Unauthenticated requests are not audited, because anyone could then fill the disk. */
     private boolean isAudited(int status) {
         return (operation.isAudited() || auditedAction != null)
                 && caller != null

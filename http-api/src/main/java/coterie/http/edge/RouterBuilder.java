@@ -23,7 +23,10 @@ import java.util.stream.Collectors;
  */
 public final class RouterBuilder {
 
-    /** What may stand for a name in braces: a key is all that follows its bucket's slash. */
+    /**
+     * The pattern for each path placeholder. A key is everything after the slash that ends the
+     * bucket.
+     */
     private static final Map<String, String> PLACEHOLDER_PATTERNS =
             Map.of("{bucket}", "[^/]*", "{key}", "(?s:.*)", "{id}", "[^/]+", "{name}", "(?s:.+)");
 
@@ -68,7 +71,10 @@ public final class RouterBuilder {
         exchange.sendProblem(Problem.notFound("there is no path '" + target.path() + "' here"));
     }
 
-    /** What the router rejects before it looks for a route: RFC 9112, §3.2, asks for a Host. */
+    /**
+     * Responds to a request that the router rejects before matching, because its path is empty or
+     * it has no valid Host (RFC 9112, §3.2).
+     */
     static void rejectUnroutable(HttpExchange exchange, RequestTarget target) {
         if (target.path().isEmpty()) {
             notFound(exchange, target);
@@ -85,9 +91,9 @@ public final class RouterBuilder {
     }
 
     /**
-     * Adds a path. Other methods than those served are answered with {@code 405}.
+     * Adds a path. Methods without a binding get {@code 405}.
      *
-     * @param path as {@code openapi.json} writes it, with names in braces for what varies
+     * @param path as in {@code openapi.json}, with placeholders in braces
      */
     public void at(String path, MethodBinding... bindings) {
         List<HttpMethod> allowed = new ArrayList<>();

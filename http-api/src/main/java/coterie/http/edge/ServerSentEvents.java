@@ -29,9 +29,10 @@ public final class ServerSentEvents {
     }
 
     /**
-     * The last event of a stream.
+     * Formats a problem as the last event of a stream.
      *
-     * @param lastEventId repeated because a client may forget it if a stream's first event has none
+     * @param lastEventId sent again, because a client may reset it if a stream's first event has no
+     *     id
      */
     static byte[] problemEvent(Problem problem, @Nullable String lastEventId) {
         String data = "data: " + new String(problem.toJson(), UTF_8) + "\n";

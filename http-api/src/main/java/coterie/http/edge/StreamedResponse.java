@@ -17,7 +17,7 @@ public final class StreamedResponse {
     private long unsentBytes;
 
     /**
-     * @param onSent called when a part that had to wait is sent, or its client has gone
+     * @param onSent called when a queued part has been sent, or the client has disconnected
      */
     public StreamedResponse(HttpExchange exchange, CharSequence contentType, Runnable onSent) {
         this.exchange = exchange;
@@ -31,7 +31,7 @@ public final class StreamedResponse {
         return unsentBytes > HttpExchange.CHUNK_BYTES;
     }
 
-    /** Sends a part. The bytes are handed over. */
+    /** Sends a part. The caller must not modify the array afterwards. */
     public void write(byte[] part) {
         if (exchange.isDone()) {
             return;

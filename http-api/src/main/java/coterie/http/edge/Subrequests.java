@@ -10,9 +10,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the requests for single keys that one HTTP request contains, and delivers their results in
- * order. Each passes the load shedder, the limits and the metrics as if it had come alone. Requests
- * for the same key run one after the other.
+ * Runs the single-key requests of a batch or a prefix delete, and delivers their results in order.
+ * Load shedding, limits and metrics apply to each as they would to a separate HTTP request.
+ * Requests for the same key run sequentially.
  *
  * <p>Confined to the exchange's event loop.
  *
@@ -23,7 +23,7 @@ public final class Subrequests<R extends Subrequests.Result> {
     /** The maximum number of requests that are in flight or wait for delivery. */
     public static final int MAX_OUTSTANDING_REQUESTS = 64;
 
-    /** What the metrics and limits must know of a result. */
+    /** The properties of a result that metrics and limits need. */
     public interface Result {
         int status();
 
@@ -53,12 +53,15 @@ public final class Subrequests<R extends Subrequests.Result> {
 
     /** The receiver of the results. */
     public interface Sink<R> {
-        /** While this is false, nothing starts or is delivered. Call {@link #resume} afterwards. */
+        /**
+         * Whether the sink can accept results. While it cannot, no request starts and no result is
+         * delivered. Call {@link #resume} once it is ready again.
+         */
         boolean isReady();
 
         void accept(R result);
 
-        /** Called once, when all results are delivered or the client has gone. */
+        /** Called once, when all results are delivered or the client has disconnected. */
         void end();
     }
 
@@ -88,8 +91,8 @@ public final class Subrequests<R extends Subrequests.Result> {
     private boolean hasEnded;
 
     /**
-     * @param timeoutNanos of each request, counted from its start
-     * @param requests is read only as the window has room, and may end early
+     * @param timeoutNanos the timeout of each request, counted from its start
+     * @param requests consumed lazily as the window has capacity; it may end early
      */
     public Subrequests(
             HttpExchange exchange,
@@ -108,7 +111,7 @@ public final class Subrequests<R extends Subrequests.Result> {
         this.responseQuota = exchange.client().quotas().bytesOut();
     }
 
-    /** Delivers and starts as much as is possible now. */
+    /** Delivers the completed results and starts further requests, as far as the limits allow. */
     public void resume() {
         if (hasEnded) {
             return;
@@ -137,7 +140,8 @@ public final class Subrequests<R extends Subrequests.Result> {
         while (window.size() < MAX_OUTSTANDING_REQUESTS && requests.hasNext()) {
             enqueue(new Slot(requests.next()));
         }
-        // The HTTP request's own place covers one, so a batch slows down at the limit.
+        // One subrequest runs on the HTTP request's own quota, so at the limit a batch slows down
+        // instead of failing.
         while (canDeliverResults()
                 && !startable.isEmpty()
                 && (runningCount == 0 || requestQuota.acquireOrGetRejection(1) == null)) {
@@ -195,7 +199,11 @@ public final class Subrequests<R extends Subrequests.Result> {
         complete(slot, slot.request.failureResult(problem));
     }
 
-    /** Called on any thread. Values count against the limit from here until their delivery. */
+    /**
+     * Called on any thread. The result's values count against the response quota until they are
+     * delivered. A large result is rejected if that quota is already exceeded, which acquiring 0
+     * bytes checks.
+     */
     private void complete(Slot slot, R result) {
         boolean isLarge = result.bytes() > HttpExchange.SMALL_RESPONSE_BYTES;
         Problem rejection = isLarge ? responseQuota.acquireOrGetRejection(0) : null;

@@ -9,12 +9,11 @@ final class AcceptHeader {
     private AcceptHeader() {}
 
     /**
-     * Whether the object document is asked for: it must be named, and be wanted at least as much as
-     * the value itself. A value that the header does not allow is served all the same, since it is
-     * what was written.
+     * Whether the header names the object document explicitly, with a quality at least that of the
+     * value's type. Otherwise the raw value is served, even if the header excludes its type.
      *
-     * @param accept the header's text, or null
-     * @param contentType of the value
+     * @param accept the header's value, or null
+     * @param contentType the type of the stored value
      */
     static boolean prefersObjectDocument(@Nullable String accept, String contentType) {
         if (accept == null

@@ -15,13 +15,16 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
-/** Writes the results of a batch, as lines or as one JSON document. */
+/** Writes the results of a batch, as newline-delimited JSON or as one JSON document. */
 final class BatchResponse implements Subrequests.Sink<KeyResult> {
 
     /** Results are collected up to this size, because each write is a system call. */
     private static final int FLUSH_THRESHOLD_BYTES = 32 * 1024;
 
-    /** A slow batch sends smaller parts, so that its client does not time out. */
+    /**
+     * Buffered results are also sent after this time, so that the client of a slow batch does not
+     * time out.
+     */
     private static final long FLUSH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final boolean isNdjson;
@@ -60,7 +63,8 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         long now = System.nanoTime();
         if (part.size() >= FLUSH_THRESHOLD_BYTES || now - partStartNanos >= FLUSH_INTERVAL_NANOS) {
             response.write(part.toByteArray());
-            // A buffer that grew for a large value would be held outside every limit.
+            // Uses a new buffer, because one that grew for a large value would retain memory that
+            // no quota counts.
             part = new ByteArrayOutputStream(FLUSH_THRESHOLD_BYTES);
             partStartNanos = now;
         }

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Handles {@code POST /v1/batch}: many requests for ordinary keys, each with its own result.
  *
- * <p>The whole body is read before anything starts. Many clients send everything before they read,
- * and would deadlock with a node that did both at once.
+ * <p>The whole body is read before any request starts. Many clients read no response until they
+ * have sent the whole body, so responding earlier could deadlock.
  */
 public record BatchRoute(
         KeyOperations keyOperations,
@@ -202,7 +202,10 @@ public record BatchRoute(
             resume();
         }
 
-        /** A quorum can be out of range for some buckets only, but a typo concerns all requests. */
+        /**
+         * Rejects the whole batch if a header is malformed. An out-of-range quorum depends on the
+         * bucket, so it fails only single requests.
+         */
         private void rejectMalformedHeaders() {
             for (RequestKind kind : List.of(RequestKind.READ, RequestKind.WRITE)) {
                 try {

@@ -24,11 +24,12 @@ public final class ContentReader {
     }
 
     /**
-     * Reads the value that a request brings.
+     * Reads the request body as a value.
      *
-     * @param onContent takes it, with its body, which is to be released once the value is dealt
-     *     with
-     * @throws RequestRejectedException where its headers say that it is not stored as it comes
+     * @param onContent receives the value and its reader, which must be released once the value has
+     *     been handled
+     * @throws RequestRejectedException if the body is encoded or partial, or its content type is
+     *     invalid
      */
     void read(HttpExchange exchange, BiConsumer<Content, BodyReader> onContent) {
         String contentType = contentType(exchange);
@@ -54,7 +55,7 @@ public final class ContentReader {
         if (type == null || type.isEmpty()) {
             return DEFAULT_CONTENT_TYPE;
         }
-        // Such types mark the entries of maps, and HTTP/2 can carry them.
+        // A leading NUL marks the entries of maps internally, and an HTTP/2 header can contain one.
         if (type.charAt(0) == 0) {
             throw RequestRejectedException.badRequest(
                     "Content-Type must not begin with a NUL character");

@@ -30,7 +30,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ContextTokens {
 
-    /** The most characters of a token that is read; longer ones are rejected unread. */
+    /**
+     * The maximum length of a token in characters. Longer tokens are rejected without being
+     * decoded.
+     */
     public static final int MAX_LENGTH = 24 * 1024;
 
     private static final byte FORMAT_PLAIN = 1;
@@ -52,9 +55,9 @@ public final class ContextTokens {
     public record ClientContext(CausalContext context, @Nullable Long latestMillis) {}
 
     /**
-     * The token of this key for a client that has seen the context.
+     * Encodes a context as a token that is bound to this key.
      *
-     * @param latestWriteMillis the greatest write time among it, or null for none
+     * @param latestWriteMillis the greatest write time in the context, or null to omit it
      */
     public static String encode(Key key, CausalContext context, @Nullable Long latestWriteMillis) {
         Output output = new Output();
@@ -68,10 +71,9 @@ public final class ContextTokens {
     }
 
     /**
-     * What a token stands for.
+     * Decodes a token.
      *
-     * @throws IllegalArgumentException saying what is wrong, where the token is not one that {@link
-     *     #encode} made for this very key
+     * @throws IllegalArgumentException if {@link #encode} did not create the token for this key
      */
     public static ClientContext decode(Key key, String token) {
         if (token.length() > MAX_LENGTH) {
@@ -108,7 +110,7 @@ public final class ContextTokens {
     }
 
     /**
-     * Rejects also a last character whose unused bits are not zero, which Java's decoder lets pass.
+     * Also rejects a last character whose unused bits are not zero, which Java's decoder accepts.
      */
     private static byte[] base64(String token) {
         byte[] bytes;

@@ -17,9 +17,10 @@ public final class EmbeddedValue {
     private EmbeddedValue() {}
 
     /**
-     * The text's bytes in the charset that its type names.
+     * Encodes the text in the charset of the content type.
      *
-     * @throws IOException where it cannot be written in that, so that no character becomes another
+     * @throws IOException if the charset is unsupported or lacks a character; characters are never
+     *     substituted
      */
     public static byte[] encodeText(String text, String contentType) throws IOException {
         Charset charset = MediaType.of(contentType).charset();
@@ -35,9 +36,9 @@ public final class EmbeddedValue {
     }
 
     /**
-     * The text's bytes.
+     * Encodes the text.
      *
-     * @throws CharacterCodingException where the charset lacks a character of it
+     * @throws CharacterCodingException if the charset lacks one of its characters
      */
     public static byte[] encodeText(String text, Charset charset) throws CharacterCodingException {
         ByteBuffer buffer = charset.newEncoder().encode(CharBuffer.wrap(text));
@@ -47,14 +48,14 @@ public final class EmbeddedValue {
     }
 
     /**
-     * The value's own bytes; if exact, all that stands between the colon and what follows the
-     * value.
+     * Returns the original bytes of the JSON value at the parser's position, optionally with the
+     * surrounding whitespace.
      */
     public static byte[] readJson(JsonParser parser, byte[] document, boolean keepWhitespace)
             throws IOException {
         int from = (int) parser.currentTokenLocation().getByteOffset();
         parser.skipChildren();
-        // A text is read lazily, and ends where the parser stands only once it has been.
+        // Strings are parsed lazily, so the end offset is correct only after this call.
         parser.finishToken();
         int to = (int) parser.currentLocation().getByteOffset();
         if (!keepWhitespace) {

@@ -37,7 +37,8 @@ final class EntityTag {
         tag.add(values.size());
         for (int i = 0; i < values.size(); i++) {
             tag.add(values.get(i).dot());
-            // A fold that meets a concurrent delete changes a map without a new dot.
+            // Also hashes a map's content: folding its counters concurrently with a delete can
+            // change the map without a new dot.
             if (values.get(i).value() instanceof Content content
                     && content.contentType().equals(MapDocument.CONTENT_TYPE)) {
                 tag.add(Arrays.hashCode(content.bytes()));

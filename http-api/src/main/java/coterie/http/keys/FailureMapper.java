@@ -20,9 +20,7 @@ final class FailureMapper {
     private FailureMapper() {}
 
     /**
-     * The problem that tells of a failure.
-     *
-     * @param isWrite whether the request was to change something, so that its outcome matters
+     * @param isWrite whether the request was a write, whose problem also reports its outcome
      */
     static Problem problem(Failure failure, boolean isWrite) {
         return switch (failure) {
@@ -50,8 +48,8 @@ final class FailureMapper {
     }
 
     /**
-     * The same in a session. A node that is cut off loses its lease, and its client needs the same
-     * advice before and after.
+     * Maps the failure of a session request. A lost ring lease is reported as a missed quorum, so
+     * that a partitioned node gives the same advice before and after its lease expires.
      */
     static Problem sessionProblem(Failure failure, int majority, boolean isWrite) {
         Failure reported =
@@ -153,7 +151,7 @@ final class FailureMapper {
                 invalid.members());
     }
 
-    /** The problem that tells why the coordinating replica rejected a write. */
+    /** Maps the coordinating replica's rejection of a write. */
     static Problem problem(Key key, Change.WriteRejection rejected, boolean isMapUpdate) {
         return switch (rejected) {
             case Change.WrongType _ ->

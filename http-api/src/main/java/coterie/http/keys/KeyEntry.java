@@ -49,7 +49,7 @@ final class KeyEntry {
 
     private static final List<String> VALUE_FIELDS = List.of("json", "text", "base64", "delete");
 
-    /** So much of an offending text is repeated in a problem. */
+    /** The maximum length of invalid input that an error message quotes. */
     private static final int MAX_QUOTED_LENGTH = 80;
 
     private final String location;
@@ -62,9 +62,9 @@ final class KeyEntry {
     }
 
     /**
-     * Reads the fields of the entry at which the parser stands.
+     * Reads the fields of the entry at the parser's position.
      *
-     * @param location names the entry in problems
+     * @param location identifies the entry in error messages
      * @throws RequestRejectedException if a field is unknown, repeated or of the wrong type
      */
     static KeyEntry read(String location, List<String> allowed, JsonParser parser, byte[] body)
@@ -260,7 +260,9 @@ final class KeyEntry {
         }
     }
 
-    /** A read sends the type as a header, so it has only what a header can carry. */
+    /**
+     * Allows only characters that are valid in a header, because a read returns the type as one.
+     */
     private String contentType(String defaultType) {
         String type = fields.getOrDefault("contentType", defaultType).strip();
         int maxLength = ContentReader.MAX_CONTENT_TYPE_LENGTH;

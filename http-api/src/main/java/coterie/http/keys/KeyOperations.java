@@ -32,7 +32,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMeter meter) {
 
-    /** Parses the consistency headers for a bucket, and confirms a session in the response. */
+    /**
+     * Parses the consistency headers for a bucket. If they request a session, adds {@code
+     * Coterie-Session} to the response.
+     */
     RequestHeaders parseOptions(HttpExchange exchange, String bucket, RequestKind kind) {
         StrongKeyHeaders.rejectFencingToken(exchange.headers());
         RequestHeaders options =

@@ -34,7 +34,10 @@ public final class KeyRoutes {
 
     private static final Set<String> READ_PARAMETERS = Set.of("replica", Watches.WAIT);
 
-    /** A burst of touches can fill a key with siblings, which the context of a new read covers. */
+    /**
+     * A touch (PATCH) rewrites a value with a new expiry, so concurrent touches can reach the
+     * sibling limit. A retry reads the key again, and its new context replaces those siblings.
+     */
     private static final int MAX_TOUCH_ATTEMPTS = 32;
 
     private final KeyOperations keyOperations;
@@ -265,7 +268,8 @@ public final class KeyRoutes {
                             ProblemCode.CONFLICT,
                             "'" + key + "' is a map, and maps cannot expire"));
         }
-        // A read still returns equal siblings that do not expire.
+        // Deduplicates, because a read returns identical siblings separately if they have no
+        // expiry.
         List<Value> values =
                 found.siblings().values().stream()
                         .map(sibling ->

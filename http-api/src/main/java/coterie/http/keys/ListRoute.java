@@ -37,7 +37,10 @@ public final class ListRoute {
             Set.of("prefix", "after", "limit", "values", "from", "before", "partition", "reverse");
     private static final byte[] NO_PREFIX = {};
 
-    /** A type of its own keeps the schema of listings unchanged for generated clients. */
+    /**
+     * Range reads have their own media type, so that the schema of listings stays unchanged for
+     * generated clients.
+     */
     private static final String RANGE_TYPE = "application/vnd.coterie.range+json";
 
     private final KeyValueStore store;
@@ -72,10 +75,9 @@ public final class ListRoute {
     }
 
     /**
-     * Answers with a page of keys.
+     * Responds with a page of a listing or of a range read.
      *
-     * @param r how many replicas must have their say, or null where that is not for the client
-     * @param listKeys tells which there are
+     * @param r how many replicas must respond, or null if the client did not or cannot choose
      */
     public void list(
             HttpExchange exchange,

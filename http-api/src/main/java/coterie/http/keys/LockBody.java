@@ -23,9 +23,9 @@ final class LockBody {
     private LockBody() {}
 
     /**
-     * The wish to take a lock.
+     * Parses a request to acquire a lock.
      *
-     * @throws RequestRejectedException naming what is wrong with it
+     * @throws RequestRejectedException if the body is invalid
      */
     static Acquire parseAcquire(LockName name, byte[] body) {
         JsonNode document = document(body, List.of("owner", "ttl", "wait"));
@@ -37,9 +37,9 @@ final class LockBody {
     }
 
     /**
-     * The token that is to be renewed.
+     * Parses the fencing token of a renewal.
      *
-     * @throws RequestRejectedException where there is none
+     * @throws RequestRejectedException if it is missing or invalid
      */
     static long parseToken(byte[] body) {
         JsonNode token = document(body, List.of("token")).get("token");
@@ -49,9 +49,8 @@ final class LockBody {
         return parseToken(token.asText());
     }
 
-    /** The token that a text is. */
     static long parseToken(String text) {
-        // Of 18 digits each number is a long.
+        // Every number of up to 18 digits fits in a long.
         if (!text.matches("[0-9]{1,18}") || Long.parseLong(text) == 0) {
             throw invalidToken(text);
         }
@@ -102,7 +101,7 @@ final class LockBody {
         try {
             time = value.isTextual() ? Quantities.parseDuration(value.textValue()) : null;
         } catch (IllegalArgumentException e) {
-            // What is no time is answered as one that is out of range.
+            // A malformed duration gets the same error as one that is out of range.
         }
         if (time == null || time.compareTo(min) < 0 || time.compareTo(max) > 0) {
             throw RequestRejectedException.badRequest(
@@ -118,7 +117,6 @@ final class LockBody {
         return time;
     }
 
-    /** A time as bodies have it. */
     static String formatDuration(Duration time) {
         return time.isZero() ? "0s" : Quantities.formatDuration(time.toMillis());
     }

@@ -27,12 +27,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** Handles {@code /v1/locks/{name}}: locks that expire unless they are renewed. */
 public final class LockRoutes {
 
-    /** The most bytes of a body. */
     static final int MAX_BODY_BYTES = 4_096;
 
     private static final String PREFIX = "/v1/locks/";
 
-    /** No request may take longer, however long it waits for the lock. */
+    /** The maximum duration of a request, including its wait for the lock. */
     private static final long MAX_REQUEST_NANOS =
             TimeUnit.MILLISECONDS.toNanos(HeaderValues.MAX_TIMEOUT_MS);
 
@@ -189,7 +188,10 @@ public final class LockRoutes {
         }
     }
 
-    /** Whoever asked for the lock has gone: it would be held for nobody until it runs out. */
+    /**
+     * Releases a lock whose client will not receive the response. It would otherwise stay held
+     * until it expires.
+     */
     private void releaseIfAcquired(LockRequest request, LockOutcome outcome) {
         if (request instanceof LockRequest.Acquire && outcome instanceof LockOutcome.Held lease) {
             LockRequest release = new LockRequest.Release(request.name(), lease.token());
@@ -197,7 +199,11 @@ public final class LockRoutes {
         }
     }
 
-    /** Of a token that the lock has never given; its newest is 0 where nobody has taken it. */
+    /**
+     * The problem for a token that the lock never issued.
+     *
+     * @param newest the lock's newest token, or 0 if it was never acquired
+     */
     static Problem unknownToken(String name, long token, long newest) {
         String lock = "lock '" + name + "'";
         String reason =

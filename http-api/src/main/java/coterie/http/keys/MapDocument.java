@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Shows the entries of a map as one JSON value. */
+/** Renders the entries of a map as one JSON value. */
 public final class MapDocument {
 
     public static final String CONTENT_TYPE = "application/vnd.coterie.map+json";
@@ -21,8 +21,9 @@ public final class MapDocument {
     private MapDocument() {}
 
     /**
-     * The siblings that a client sees: any plain values, and one for all entries. It has the least
-     * of their dots, which folding keeps.
+     * The siblings that a client sees: any plain values, and one synthetic sibling for all map
+     * entries. That sibling has the lowest dot of the entries, which does not change when counters
+     * are folded.
      */
     public static Siblings clientView(Siblings siblings) {
         if (!siblings.hasMapEntries()) {

@@ -30,7 +30,7 @@ final class MapUpdateBody {
     private final Set<MapEntry> removed = new LinkedHashSet<>();
     private final Set<String> cleared = new LinkedHashSet<>();
 
-    /** Reads the value at which the parser stands, for a field's name. */
+    /** Reads the value of the named field, at the parser's position. */
     private interface FieldReader {
         void read(String field) throws IOException;
     }
@@ -40,7 +40,10 @@ final class MapUpdateBody {
         this.requestId = requestId;
     }
 
-    /** JSON takes more bytes than entries, and one update must be able to replace a whole map. */
+    /**
+     * The maximum size of an update. JSON is larger than the stored entries, and one update must be
+     * able to replace a whole map.
+     */
     static int maxBytes(int maxValueBytes) {
         return 2 * maxValueBytes;
     }
@@ -147,7 +150,8 @@ final class MapUpdateBody {
     }
 
     /**
-     * Without white space, so that a map fits one line, and with numbers exactly as they were sent.
+     * Copies a JSON value without whitespace, so that a map fits on one line, and with numbers
+     * exactly as they were sent.
      */
     private String compactValue() throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();

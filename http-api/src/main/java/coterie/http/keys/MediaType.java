@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record MediaType(String type, @Nullable Charset charset) {
 
-    /** Of a header's text, however odd: what is not understood is simply neither JSON nor text. */
+    /** Parses a header value, and never fails. An unrecognized type is neither JSON nor text. */
     public static MediaType of(String header) {
         int semicolon = header.indexOf(';');
         String type =

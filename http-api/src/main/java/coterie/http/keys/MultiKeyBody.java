@@ -51,7 +51,7 @@ final class MultiKeyBody {
         return parts;
     }
 
-    /** The same of a snapshot. */
+    /** The keys of a snapshot, in the order of the body. */
     static List<Key> parseSnapshotKeys(byte[] body) {
         return read(body, KeyEntry.SNAPSHOT_FIELDS, (_, _) -> Value.NEVER).stream()
                 .map(Part::key)
@@ -70,7 +70,7 @@ final class MultiKeyBody {
             List<String> allowedFields,
             ToLongBiFunction<Expiry, String> resolveExpiry) {
         try (JsonParser parser = Json.FACTORY.createParser(body)) {
-            // The parser also takes UTF-16, and knows no offsets then.
+            // The parser also accepts UTF-16, but then has no byte offsets.
             if (parser.nextToken() != JsonToken.START_OBJECT
                     || parser.currentTokenLocation().getByteOffset() < 0) {
                 throw RequestRejectedException.badRequest(

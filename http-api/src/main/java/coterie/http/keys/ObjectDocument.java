@@ -41,7 +41,7 @@ public final class ObjectDocument {
     private ObjectDocument() {}
 
     /**
-     * The document's bytes.
+     * The document of an ordinary key.
      *
      * @param token the opaque context
      */
@@ -61,7 +61,7 @@ public final class ObjectDocument {
         return bytes.toByteArray();
     }
 
-    /** That of a strong key, with the version of its value. */
+    /** The document of a strong key, with the version of its value. */
     public static byte[] toJson(Key key, String version, Content content) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(256 + content.sizeBytes());
         try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
@@ -177,8 +177,8 @@ public final class ObjectDocument {
     }
 
     /**
-     * @param isOneLine whether a JSON value that does not {@linkplain #canEmbedInOneLine fit a
-     *     line} is written as Base64
+     * @param isOneLine whether the output must be a single line; a JSON value that fails {@link
+     *     #canEmbedInOneLine} is then written as Base64
      */
     static void writeSiblings(Siblings siblings, boolean isOneLine, JsonGenerator json)
             throws IOException {
@@ -221,8 +221,8 @@ public final class ObjectDocument {
     }
 
     /**
-     * The value comes last, so that who cuts the document apart finds its bytes between a colon and
-     * a brace.
+     * The value is the last field, so that a client can extract its exact bytes between the colon
+     * and the closing brace.
      */
     private static void writeValue(Content content, boolean isOneLine, JsonGenerator json)
             throws IOException {
@@ -249,7 +249,7 @@ public final class ObjectDocument {
         if (text != null && Arrays.equals(text.getBytes(charset), content.bytes())) {
             json.writeStringField("text", text);
         } else {
-            // The JDK encodes with vector instructions, and Jackson three bytes at a time.
+            // Uses the JDK's vectorized Base64 encoder, which is faster than Jackson's.
             byte[] encoded = Base64.getEncoder().encode(content.bytes());
             json.writeFieldName("base64");
             json.writeRawUTF8String(encoded, 0, encoded.length);

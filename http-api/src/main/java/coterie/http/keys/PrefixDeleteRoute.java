@@ -69,7 +69,10 @@ public record PrefixDeleteRoute(
                                 key, readOptions, writeOptions, timeoutNanos, listener));
     }
 
-    /** At a low R, the listing and the reads would skip the keys that a stale replica lacks. */
+    /**
+     * Defaults to an R that overlaps the write quorum. With a lower R, the listing and the reads
+     * would skip keys that a stale replica lacks.
+     */
     private RequestHeaders withOverlappingReadQuorum(RequestHeaders options, String bucket) {
         if (options.requiredReplicas() != null) {
             return options;

@@ -29,7 +29,7 @@ final class ReadResponseWriter {
     private static final CharSequence OBJECT_TYPE =
             HttpHeaders.createOptimized(ObjectDocument.CONTENT_TYPE);
 
-    /** The headers by which two requests for the same path may be answered with two values. */
+    /** The request headers on which the response depends. */
     private static final CharSequence VARY_HEADERS =
             HttpHeaders.createOptimized(
                     String.join(
@@ -44,7 +44,7 @@ final class ReadResponseWriter {
 
     private static final String SIBLINGS_PATH = "/v1/siblings/";
 
-    /** Browsers run nothing that has exactly one of these types. */
+    /** Browsers never execute content with exactly one of these types. */
     private static final Set<String> NON_EXECUTABLE_TYPES =
             Set.of("application/json", "application/octet-stream", "text/plain");
 
@@ -82,7 +82,11 @@ final class ReadResponseWriter {
         }
     }
 
-    /** For generated clients, which need one response type and treat 300 as an error. */
+    /**
+     * Whether the request is for {@code /v1/siblings}, which returns the object document with 200
+     * for any number of siblings. It exists for generated clients, which need one response type and
+     * treat 300 as an error.
+     */
     private static boolean isSiblingsRoute(HttpExchange exchange) {
         return RequestTarget.of(exchange.request().uri()).path().startsWith(SIBLINGS_PATH);
     }
@@ -103,7 +107,10 @@ final class ReadResponseWriter {
                         singleValue.contentType());
     }
 
-    /** Whether a watcher has these siblings. One without an entity tag has none. */
+    /**
+     * Whether the watching client already has these siblings. A client that sends no entity tag is
+     * assumed to have no value.
+     */
     static boolean isUnchanged(HttpExchange exchange, Key key, Siblings stored) {
         Siblings siblings = MapDocument.clientView(stored);
         return siblings.isAbsent()
@@ -128,8 +135,9 @@ final class ReadResponseWriter {
     }
 
     /**
-     * Conditions hold back an answer that would be 200; others pass, siblings' 300 among them (RFC
-     * 9110, §13.2.1).
+     * Responds with 412 or 304 if the preconditions require it, and returns whether it did. Outside
+     * watches, preconditions apply only to a 200 response, not to the 300 of siblings (RFC 9110,
+     * §13.2.1).
      */
     private static boolean respondToPreconditions(HttpExchange exchange, String tag) {
         Problem failed = checkIfMatch(exchange, tag);
@@ -144,7 +152,10 @@ final class ReadResponseWriter {
         return false;
     }
 
-    /** What is wrong where {@code If-Match} does not list the tag, or null. */
+    /**
+     * Returns a problem if {@code If-Match} is present and does not list the tag, and otherwise
+     * null.
+     */
     static @Nullable Problem checkIfMatch(HttpExchange exchange, String tag) {
         String ifMatch = HeaderValues.joinedValues(exchange, HttpHeaders.IF_MATCH);
         return ifMatch == null || HeaderValues.matchesEntityTag(ifMatch, tag)
@@ -154,7 +165,10 @@ final class ReadResponseWriter {
                         "If-Match is " + ifMatch + ", but the entity tag is " + tag);
     }
 
-    /** Says in the headers on what the answer rests. */
+    /**
+     * Adds the headers that report which replicas responded, the quorum, the coordinator and the
+     * epoch.
+     */
     static void addReceiptHeaders(HttpExchange exchange, QuorumReceipt receipt) {
         List<Target> replicas = receipt.replicas();
         exchange.header(REPLICAS, joined(replicas))
@@ -175,8 +189,8 @@ final class ReadResponseWriter {
     }
 
     /**
-     * Answers with a client's value. A browser that opens a stored page gives it no origin, or its
-     * scripts could take the console's token.
+     * Responds with a stored value. Types that a browser could execute are sandboxed, because their
+     * scripts could otherwise steal the console's access token.
      */
     static void endSandboxed(HttpExchange exchange, Content value) {
         if (!NON_EXECUTABLE_TYPES.contains(value.contentType())) {

@@ -39,12 +39,12 @@ public record RequestHeaders(
     public static final CharSequence SESSION = HttpHeaders.createOptimized("Coterie-Session");
 
     /**
-     * Reads and checks the headers.
+     * Parses and validates the headers.
      *
-     * @param kind which of the headers apply
-     * @param properties the bucket's
-     * @param members how many members may hold partitions
-     * @throws RequestRejectedException naming the header that is wrong
+     * @param kind determines which headers apply
+     * @param properties the bucket's properties
+     * @param members the number of members that can own partitions
+     * @throws RequestRejectedException if a header is invalid
      */
     static RequestHeaders read(
             MultiMap headers, RequestKind kind, BucketProperties properties, int members) {
@@ -74,7 +74,10 @@ public record RequestHeaders(
         return Math.min(members, StoredRecord.MAX_REPLICA_COUNT);
     }
 
-    /** Any {@code Coterie-Session} asks for a session, too: no token is needed, so none is read. */
+    /**
+     * A {@code Coterie-Session} header also requests a session. Its value is ignored, because
+     * sessions need no token.
+     */
     private static boolean requestsSession(MultiMap headers) {
         String consistency = HeaderValues.singleValue(headers, CONSISTENCY);
         return switch (consistency) {
@@ -99,7 +102,9 @@ public record RequestHeaders(
         };
     }
 
-    /** The same in a session, which nothing may weaken. */
+    /**
+     * Returns these options for a session, and rejects any option that would weaken its guarantee.
+     */
     private RequestHeaders withSessionQuorum(
             RequestKind request, BucketProperties properties, int members) {
         if (request == RequestKind.LISTING) {
@@ -207,7 +212,7 @@ public record RequestHeaders(
                                 + " (the number of members is "
                                 + members
                                 + ")";
-        // Of an N that is out of range a word would make a number that means nothing.
+        // Resolving "quorum" or "all" against an out-of-range N would report a meaningless number.
         int clampedN = Math.clamp(replicas, 1, maxN);
         Object r = properties.r().resolve(clampedN);
         Object w = properties.w().resolve(clampedN);
@@ -220,14 +225,14 @@ public record RequestHeaders(
         throw new RequestRejectedException(Problem.invalidQuorum(detail, sentN, r, w, members));
     }
 
-    /** The number as it was sent, with however many digits. */
+    /** Parses a number of any size, so that the problem can repeat it exactly. */
     private static BigInteger parseUnbounded(String text) {
         return new BigInteger(text);
     }
 
     /**
-     * @param request names a request for many keys
-     * @throws RequestRejectedException if a header is present that only one key can have
+     * @param request describes the multi-key request in the error message
+     * @throws RequestRejectedException if a header is present that applies only to a single key
      */
     static void rejectSingleKeyHeaders(MultiMap headers, String request) {
         for (CharSequence name :

@@ -6,6 +6,6 @@ enum RequestKind {
     READ,
     /** {@code Coterie-W} applies. */
     WRITE,
-    /** {@code Coterie-R} applies, and is one replica unless given; above N it counts as N. */
+    /** {@code Coterie-R} applies. It defaults to one replica, and is capped at N. */
     LISTING
 }

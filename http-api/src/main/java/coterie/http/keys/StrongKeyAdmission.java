@@ -15,15 +15,15 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Admits a request to strong keys once its event loop has capacity, and its fencing token is known
- * to have been issued by its lock.
+ * Admits a request for strong keys once its event loop has capacity. If the request has a fencing
+ * token, also checks that the named lock has issued it.
  */
 public record StrongKeyAdmission(AdmissionControl admission, FencingTokenValidator tokenValidator) {
 
     /**
-     * As {@link AdmissionControl#admit}; {@code onAdmitted} may be called on any thread.
+     * Like {@link AdmissionControl#admit}, but {@code onAdmitted} may be called on any thread.
      *
-     * @param onFailure hears why the lock could not be read
+     * @param onFailure called if the lock cannot be read
      */
     void admit(
             HttpExchange exchange,

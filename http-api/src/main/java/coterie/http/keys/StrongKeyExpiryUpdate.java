@@ -10,8 +10,8 @@ import java.util.function.BiConsumer;
 /**
  * Changes the expiry of a strong key: it reads the value, and writes it again if it is unchanged.
  *
- * @param condition the client's own
- * @param deadlineNanos by {@link System#nanoTime}
+ * @param condition the client's If-Match condition
+ * @param deadlineNanos a {@link System#nanoTime} value
  * @param listener receives the last request and its outcome, on any thread
  */
 record StrongKeyExpiryUpdate(

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** Parses and validates the headers of a request to a strong key. */
 public final class StrongKeyHeaders {
 
-    /** They choose a guarantee, and a strong key has one alone. */
+    /** These headers select a consistency level, which is fixed for strong keys. */
     private static final List<CharSequence> ORDINARY_KEY_HEADERS =
             List.of(
                     RequestHeaders.N,
@@ -33,10 +33,15 @@ public final class StrongKeyHeaders {
 
     public static final String FENCING_TOKEN = "Coterie-Fence";
 
-    /** Repeats the entity tag, which proxies change when they compress a response. */
+    /**
+     * Carries the same version as the ETag, because proxies may alter an ETag when they compress a
+     * response.
+     */
     static final CharSequence VERSION = HttpHeaders.createOptimized("Coterie-Version");
 
-    /** A lock's name is made of what a bucket's is; more digits are above any token. */
+    /**
+     * Matches NAME=TOKEN. The name is validated separately, and no token has more than 19 digits.
+     */
     private static final Pattern FENCING_TOKEN_PATTERN = Pattern.compile("([^=]+)=([0-9]{1,19})");
 
     private static final String IF_MATCH = "If-Match";
@@ -45,9 +50,7 @@ public final class StrongKeyHeaders {
     private StrongKeyHeaders() {}
 
     /**
-     * Checks the headers that no strong key takes.
-     *
-     * @throws RequestRejectedException naming the one that is there all the same
+     * @throws RequestRejectedException if a header is present that applies only to ordinary keys
      */
     static void rejectOrdinaryKeyHeaders(MultiMap headers) {
         for (CharSequence name : ORDINARY_KEY_HEADERS) {
@@ -69,9 +72,9 @@ public final class StrongKeyHeaders {
     }
 
     /**
-     * Checks the headers of a request whose body names the keys.
+     * Validates the headers of a request whose body names the keys.
      *
-     * @throws RequestRejectedException naming one that would be without effect there
+     * @throws RequestRejectedException if a header is present that would have no effect
      */
     static void rejectSingleKeyHeaders(MultiMap headers) {
         rejectOrdinaryKeyHeaders(headers);
@@ -86,9 +89,9 @@ public final class StrongKeyHeaders {
     }
 
     /**
-     * The id under which a write takes effect once, or null.
+     * The request id that makes a write idempotent, or null if there is none.
      *
-     * @throws RequestRejectedException where it is none
+     * @throws RequestRejectedException if it is invalid
      */
     static @Nullable String requestId(MultiMap headers) {
         return requestId(REQUEST_ID, HeaderValues.singleValue(headers, REQUEST_ID));
@@ -108,7 +111,7 @@ public final class StrongKeyHeaders {
         return id;
     }
 
-    /** Why a write under an id that was used before changed nothing. */
+    /** The problem for a request id that a different write has already used. */
     static Problem idInUse(MultiMap headers, Key key) {
         return Problem.of(
                 ProblemCode.ID_IN_USE,
@@ -121,9 +124,9 @@ public final class StrongKeyHeaders {
     }
 
     /**
-     * The condition of a write.
+     * Parses the condition of a write.
      *
-     * @throws RequestRejectedException where it is none that a write can have
+     * @throws RequestRejectedException if writes do not support it
      */
     static Condition condition(MultiMap headers) {
         String match = HeaderValues.singleValue(headers, IF_MATCH);
@@ -148,7 +151,10 @@ public final class StrongKeyHeaders {
         return Condition.Absent.ABSENT;
     }
 
-    /** The condition of a touch, which needs a value and is safe to repeat. */
+    /**
+     * Parses the condition of a touch, a PATCH that changes only the expiry. It needs an existing
+     * value and is idempotent, so it accepts neither If-None-Match nor a request id.
+     */
     static Condition touchCondition(MultiMap headers) {
         for (String name : List.of(IF_NONE_MATCH, REQUEST_ID)) {
             if (headers.contains(name)) {
@@ -173,9 +179,9 @@ public final class StrongKeyHeaders {
     }
 
     /**
-     * The lock's token with which a request comes, or null.
+     * The request's fencing token, or null if there is none.
      *
-     * @throws RequestRejectedException where it is none
+     * @throws RequestRejectedException if it is malformed
      */
     static @Nullable FencingToken fencingToken(MultiMap headers) {
         String text = HeaderValues.singleValue(headers, FENCING_TOKEN);
@@ -200,9 +206,9 @@ public final class StrongKeyHeaders {
     }
 
     /**
-     * Rejects a token where there is no key that could remember it.
+     * For requests that have no strong key in which to record a fencing token.
      *
-     * @throws RequestRejectedException where there is one
+     * @throws RequestRejectedException if the request has a fencing token
      */
     static void rejectFencingToken(MultiMap headers) {
         if (headers.contains(FENCING_TOKEN)) {
@@ -214,9 +220,9 @@ public final class StrongKeyHeaders {
     }
 
     /**
-     * Why a request was kept out.
+     * The problem for a request whose fencing token is outdated or belongs to another lock.
      *
-     * @param storedToken what has touched the key
+     * @param storedToken the token that the key has recorded
      */
     static Problem fencingProblem(MultiMap headers, Key key, FencingToken storedToken) {
         String detailPrefix =
@@ -243,16 +249,14 @@ public final class StrongKeyHeaders {
                                 + "' and accepts no other");
     }
 
-    /** The entity tag of a version. */
     static String entityTag(Version version) {
         return "\"" + version + "\"";
     }
 
     /**
-     * Why a write changed nothing.
+     * The problem for a write whose conditional header does not match.
      *
-     * @param headers with its condition
-     * @param currentVersion the version that is there, or null where there is no value
+     * @param currentVersion the key's version, or null if it has no value
      */
     static Problem failedCondition(MultiMap headers, Key key, @Nullable Version currentVersion) {
         String match = headers.get(IF_MATCH);
@@ -267,7 +271,7 @@ public final class StrongKeyHeaders {
                 match == null ? "If-None-Match is *" : "If-Match is " + match, key, currentVersion);
     }
 
-    /** The same, with the condition in words. */
+    /** The problem for a failed condition, which is given as text. */
     static Problem failedCondition(String condition, Key key, @Nullable Version currentVersion) {
         if (currentVersion == null) {
             return Problem.of(

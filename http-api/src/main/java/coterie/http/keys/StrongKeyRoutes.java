@@ -61,7 +61,8 @@ public final class StrongKeyRoutes {
         Key key = KeyPath.key(target.path());
         long waitNanos = Watches.waitNanos(target.parseAllowedParameters(Set.of(Watches.WAIT)));
         StrongKeyHeaders.rejectOrdinaryKeyHeaders(exchange.headers());
-        // The value's type is left out, so that the answer is the same where there is no value.
+        // Checked without the value's type, so that the result does not depend on whether the key
+        // exists.
         if (AcceptHeader.prefersObjectDocument(
                 HeaderValues.joinedValues(exchange, HttpHeaders.ACCEPT), "")) {
             throw RequestRejectedException.badRequest(
@@ -83,7 +84,8 @@ public final class StrongKeyRoutes {
             return;
         }
         if (fencingToken != null) {
-            // The key remembers the token, and rejects lower ones from then on.
+            // A read with a fencing token needs the write role, because the key records the token
+            // and then rejects lower ones.
             RequestFilter.requireRole(exchange, Grant.Role.WRITE, key.bucket());
         }
         submit(

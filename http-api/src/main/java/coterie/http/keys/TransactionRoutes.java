@@ -59,7 +59,8 @@ public record TransactionRoutes(
                                             (expiry, bucket) -> expiry.resolve(cluster, bucket)),
                                     fencingToken,
                                     timeoutNanos);
-                    // A key that is only checked is held, too, which keeps its writers waiting.
+                    // A key that is only checked needs the write role too, because the transaction
+                    // blocks other writers of that key.
                     request.parts()
                             .forEach(part ->
                                     RequestFilter.requireRole(

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** What the requests that wait for a change have in common, and the watch of one key. */
+/** Admits requests that wait for a change, and implements the watch of a single key. */
 public record Watches(
         ChangeFeeds feeds, ClusterView cluster, AdmissionControl admission, ReadinessGate gate) {
     static final String WAIT = "wait";
@@ -31,7 +31,7 @@ public record Watches(
     /** Shorter than the idle timeout of most proxies. */
     private static final Duration MAX_WAIT = Duration.ofSeconds(50);
 
-    /** The parameter {@code wait}, or 0. */
+    /** Parses the query parameter {@code wait}. Returns 0 if it is absent. */
     static long waitNanos(Map<String, byte[]> parameters) {
         byte[] value = parameters.get(WAIT);
         if (value == null) {
@@ -67,10 +67,11 @@ public record Watches(
     }
 
     /**
-     * Reads a key after each change, until the result is new to the client or the wait ends.
+     * Reads a key after each change, until the result differs from what the client has or the wait
+     * expires.
      *
      * @param read takes the timeout, and calls its listener on any thread
-     * @param respond called on the exchange's loop
+     * @param respond called on the exchange's event loop
      */
     <T> void watch(
             HttpExchange exchange,
@@ -87,7 +88,7 @@ public record Watches(
         watch.start(waitNanos);
     }
 
-    /** Confined to the exchange's loop. */
+    /** The state of one watch request. Confined to the exchange's event loop. */
     private static final class Watch<T> {
         private final Watches watches;
         private final HttpExchange exchange;
@@ -150,7 +151,8 @@ public record Watches(
             if (!isReading) {
                 isReading = true;
                 boolean isFinalRead = hasWaitExpired;
-                // One change can wake thousands of watchers, which can afford to queue.
+                // Uses a long admission timeout, so that the thousands of watchers that one change
+                // can wake are queued instead of shed.
                 watches.admission.admit(
                         exchange,
                         timeoutNanos + MAX_WAIT.toNanos(),
@@ -185,7 +187,10 @@ public record Watches(
             }
         }
 
-        /** A replica that has just what was read stays silent, so an idle key is not read again. */
+        /**
+         * Subscribes at the replicas. A replica whose state matches the read sends no notification,
+         * so an idle key is not read again.
+         */
         private void awaitChange(T result) {
             cancelAtReplicas =
                     watches.feeds.watch(

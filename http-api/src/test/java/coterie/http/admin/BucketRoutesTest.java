@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A bucket's properties: how they are set, and how they are not. */
+/** Setting and validating bucket properties. */
 class BucketRoutesTest {
 
     private static final String DEFAULTS =

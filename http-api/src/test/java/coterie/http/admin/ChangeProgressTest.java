@@ -34,7 +34,7 @@ class ChangeProgressTest {
         return reportProgress(2, copiesLeft).at("/progress/secondsLeft");
     }
 
-    /** What is shown once the one that leads has told this. */
+    /** Simulates a progress report from the leader, and returns the resulting document. */
     private JsonNode reportProgress(int epoch, int copiesLeft) {
         store.nextProgress =
                 new TransferStatus(new Epoch(epoch), copiesLeft, 0, 0, 0, 0, List.of());
@@ -79,7 +79,7 @@ class ChangeProgressTest {
 
     @Test
     void unreachableMemberIsListedOnlyWhileItBlocksTheStep() {
-        // n3 cannot be reached, and has copies to make since n2 leaves.
+        // n3 is unreachable, and must copy partitions because n2 is leaving.
         assertThat(blockerReasons()).containsExactly("copy");
         reportProgress(2, 1);
         assertThat(blockerReasons()).containsExactly("copy");

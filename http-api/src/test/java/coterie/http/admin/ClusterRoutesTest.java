@@ -9,7 +9,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** What the cluster and its nodes tell of themselves. */
+/** The status endpoints of the cluster and the node. */
 class ClusterRoutesTest {
 
     private static ApiServer api;

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The page's files, and what is put together from the members' reports; n3 is out of reach. */
+/**
+ * The console's static files, and the endpoints that aggregate the members' reports. n3 is
+ * unreachable.
+ */
 class ConsoleRoutesTest {
 
     @AutoClose private final ApiServer api = new ApiServer(3);
@@ -45,7 +48,8 @@ class ConsoleRoutesTest {
 
     @Test
     void onlyConsoleFilesAreServed() {
-        for (String name : List.of("Safety.class", "..%2Fhttp%2Fopenapi.json", "none.js", "..")) {
+        for (String name :
+                List.of("SafetyAssessment.class", "..%2Fhttp%2Fopenapi.json", "none.js", "..")) {
             assertProblem(api.request("GET", "/console/" + name), 404, "not-found", name);
         }
     }

@@ -22,10 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * How operators change the ring, and how they don't. Of the members of the fake cluster, n3 cannot
- * be reached.
- */
+/** The endpoints that change the ring. In the fake cluster, n3 is unreachable. */
 class MemberRoutesTest {
 
     private static final String N2_PATH = "/v1/cluster/members/n2";
@@ -63,7 +60,7 @@ class MemberRoutesTest {
         assertThat(plan.get("partitionsMoved").asInt()).isEqualTo(2);
         assertThat(plan.get("partitionsMovedAtLeast").asInt()).isEqualTo(2);
         assertThat(plan.get("copies").asInt()).isEqualTo(plan.get("moves").size()).isPositive();
-        // 4096 bytes in the 6 of 8 partitions that this node holds.
+        // The estimate is based on this node, which stores 4096 bytes in 6 of the 8 partitions.
         assertThat(plan.get("estimatedBytes").asLong())
                 .isEqualTo(plan.get("copies").asInt() * 4096L / 6);
         assertThat(plan.at("/moves/0/from").asText()).isEqualTo("n2");
@@ -260,7 +257,7 @@ class MemberRoutesTest {
         assertThat(cancelled.json().get("step").asText()).isEqualTo("settled");
         assertProblem(post("/v1/cluster/cancel"), 409, "conflict", "no ring change");
         completeForcedLeave(N2_PATH);
-        // Three are left, and a bucket's n is 3 unless it was set.
+        // Three members remain, and the default N is 3.
         assertProblem(post(N3_PATH + "/remove"), 409, "conflict", "force");
         assertProblem(
                 api.send("PATCH", N3_PATH, "{\"weight\":0}"), 409, "conflict", "leave with force");
@@ -271,7 +268,6 @@ class MemberRoutesTest {
         assertProblem(post(N2_PATH + "/leave"), 404, "not-found", "n2");
     }
 
-    /** Has the member leave, by force, up to the end. */
     private void completeForcedLeave(String member) {
         long startEpoch = post(member + "/leave?force=true").json().get("epoch").asLong();
         api.store.commit(new Command.Advance(new Epoch(startEpoch)));

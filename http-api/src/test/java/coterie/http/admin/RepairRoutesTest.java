@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What an operator sees of hints and of the comparison of replicas. */
+/** The status endpoints and metrics of hints and anti-entropy repair. */
 class RepairRoutesTest {
 
     private ApiServer api;

@@ -32,18 +32,19 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Who is served, and with what. */
+/** Authentication and authorization. */
 class AccessTest {
 
     @AutoClose private final ApiServer api = withTokenSupport(new ApiServer(3));
 
     private static ApiServer withTokenSupport(ApiServer api) {
-        api.store.commit(new Command.SetStrongCopies(3));
+        /* Access tokens need cluster version 0.2, which this command sets, and a cluster id. */ api
+                .store.commit(new Command.SetStrongCopies(3));
         api.store.commit(new Command.Identify(new ClusterId("00000000000000aa")));
         return api;
     }
 
-    /** Makes a token, and returns its header. */
+    /** Creates a token, and returns its Authorization header. */
     private String createToken(String name, String role, String... authorization) {
         RawClient.Response response =
                 api.put("/v1/tokens/" + name, "{\"roles\":[\"" + role + "\"]}", authorization);

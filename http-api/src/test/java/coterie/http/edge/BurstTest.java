@@ -13,13 +13,13 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Many clients that ask at the same moment. */
+/** Many clients that send requests at the same moment. */
 class BurstTest {
 
     private static final int CLIENTS = 3 * LoadShedder.MAX_STARTS_PER_ITERATION;
 
     /**
-     * All of them fit into what bodies may take at once, but not if those of a burst before stay.
+     * Sized so that one burst fits the body quota, but not if an earlier burst leaked its quota.
      */
     private static final String BODY = "x".repeat(30);
 
@@ -28,8 +28,8 @@ class BurstTest {
     @AutoClose private final ApiServer api = new ApiServer(3);
 
     /**
-     * Sends the request from all clients while the loop is held up, so that it finds them all in
-     * one turn.
+     * Sends the request from all clients while the event loop is blocked, so that it reads them all
+     * in one iteration.
      */
     private List<RawClient.Response> burst(String method, String headers, String body) {
         List<RawClient> clients = Stream.generate(api::client).limit(CLIENTS).toList();
@@ -42,7 +42,7 @@ class BurstTest {
                             headers,
                             body.length(),
                             body);
-            synchronized (api.store) { // the loop waits at the first request
+            synchronized (api.store) { // blocks the event loop
                 for (int i = 0; i < CLIENTS; i++) {
                     clients.get(i).send(method + " /v1/kv/b/k" + i + requestSuffix);
                 }
@@ -73,7 +73,7 @@ class BurstTest {
     @Test
     void failedWriteReleasesItsBodyQuota() {
         api.store.throwsOnPut = true;
-        // Nobody is shed for having waited, however long it takes to log so many failures.
+        // Prevents shedding, however long it takes to log all the failures.
         String longTimeout = "Coterie-Timeout-Ms: 60000\r\n";
         for (int burst = 1; burst <= BURSTS; burst++) {
             assertThat(burst("PUT", longTimeout, BODY))
@@ -87,7 +87,8 @@ class BurstTest {
     @Timeout(60)
     void queuedRequestOfDisconnectedClientIsNotExecuted() {
         int minWrites = CLIENTS;
-        // When the loop sees that a client has gone is the kernel's matter, so it may be too late.
+        // Retries, because the kernel may report the disconnects only after the requests have
+        // started.
         for (int burst = 1; burst <= 5 * BURSTS && minWrites > CLIENTS / 2; burst++) {
             int before = putCount();
             sendAndDisconnect();
@@ -96,7 +97,7 @@ class BurstTest {
         }
         assertThat(minWrites).isBetween(1, CLIENTS / 2);
         while (!metrics().contains("coterie_http_requests_running 1.0")) {
-            // Answers that come from the store are on their way to nobody still.
+            // The store's responses to the disconnected clients are still in flight.
             Thread.onSpinWait();
         }
     }
@@ -114,7 +115,7 @@ class BurstTest {
     private void sendAndDisconnect() {
         List<RawClient> clients = Stream.generate(api::client).limit(CLIENTS).toList();
         clients.forEach(client -> client.request("GET", "/v1/node"));
-        synchronized (api.store) { // the loop waits at the first request
+        synchronized (api.store) { // blocks the event loop
             for (int i = 0; i < CLIENTS; i++) {
                 clients.get(i)
                         .send("DELETE /v1/kv/b/k" + i + " HTTP/1.1\r\nHost: localhost\r\n\r\n");

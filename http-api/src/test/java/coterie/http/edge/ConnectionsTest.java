@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** How a connection bears clients that are quicker than their answers, and slower. */
+/** How a connection handles pipelining clients and slow readers. */
 class ConnectionsTest {
 
     private static final int PIPELINED_REQUESTS = 5_000;
@@ -53,7 +53,7 @@ class ConnectionsTest {
             client.configureBlocking(false);
             client.register(selector, SelectionKey.OP_WRITE);
             ByteBuffer buffer = ByteBuffer.wrap(requests);
-            // Until the sockets between the two are full, since nobody reads on.
+            // Writes until the server stops reading and the socket buffers are full.
             while (api.bytesRead.sum() < 64L * HttpEdge.READ_AHEAD_BYTES
                     && selector.select(WRITE_STALL_MILLIS) > 0) {
                 selector.selectedKeys().clear();
@@ -63,7 +63,9 @@ class ConnectionsTest {
         assertThat(api.bytesRead.sum()).isPositive().isLessThan(2L * HttpEdge.READ_AHEAD_BYTES);
     }
 
-    /** A connection is silent where no write ends, so a long answer must not be a single one. */
+    /**
+     * Only a completed write resets the idle timer, so a large response must take several writes.
+     */
     @Test
     void largeResponseIsWrittenInChunks() {
         byte[] value = new byte[3 * HttpExchange.CHUNK_BYTES + 1];

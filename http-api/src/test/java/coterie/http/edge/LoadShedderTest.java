@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Who begins in which turn of a loop, and who is shed. */
+/** Which requests start in which iteration of an event loop, and which are shed. */
 class LoadShedderTest {
 
     private static final long TIMEOUT = 1_000;
@@ -48,7 +48,7 @@ class LoadShedderTest {
         IntStream.range(from, to).forEach(this::admit);
     }
 
-    /** The loop has dealt with what it had read, and goes on to the next turn. */
+    /** Runs the tasks scheduled for this iteration, and then its end-of-iteration tasks. */
     private void runIteration() {
         List<Runnable> next = new ArrayList<>(nextIteration);
         nextIteration.clear();
@@ -140,7 +140,7 @@ class LoadShedderTest {
         shedder.admit(
                 TIMEOUT,
                 _ -> {
-                    throw new IllegalStateException("on purpose");
+                    throw new IllegalStateException("injected failure");
                 },
                 () -> shed.add(-1));
         admit(-2);
@@ -151,7 +151,7 @@ class LoadShedderTest {
         assertThat(shed).isEmpty();
     }
 
-    /** What was read is dealt with, and read again, between any two turns. */
+    /** Netty must poll for input between two batches of started requests. */
     @Test
     void limitPerIterationHoldsOnNettyEventLoop() throws Exception {
         EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
@@ -185,7 +185,7 @@ class LoadShedderTest {
         }
     }
 
-    /** A timer that is due at once fires in the next turn, and so counts them. */
+    /** Counts with a timer that is due immediately, and therefore fires once in each iteration. */
     private static void countIterations(
             EventLoop loop, int[] iterations, CountDownLatch allStarted) {
         var _ =

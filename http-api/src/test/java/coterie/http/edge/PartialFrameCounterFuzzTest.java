@@ -13,7 +13,9 @@ import java.util.function.LongConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What counts as held of TLS and HTTP/2 does not depend on how the bytes are cut into reads. */
+/**
+ * The count of buffered TLS and HTTP/2 bytes does not depend on how the input is split into reads.
+ */
 @Tag("fuzzing")
 class PartialFrameCounterFuzzTest {
 

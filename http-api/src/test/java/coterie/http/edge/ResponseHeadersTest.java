@@ -11,7 +11,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** What proxies, caches and old clients between a node and its user go by. */
+/** The response headers on which proxies, caches and old clients rely. */
 class ResponseHeadersTest {
 
     private static ApiServer api;
@@ -131,7 +131,7 @@ class ResponseHeadersTest {
         }
     }
 
-    /** The bytes of UTF-8, each as the character that a header has for it. */
+    /** Maps each UTF-8 byte to one character, as in an HTTP header. */
     private static String utf8AsLatin1(String text) {
         return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
     }
@@ -144,7 +144,7 @@ class ResponseHeadersTest {
             assertThat(client.receive().status()).isEqualTo(204);
         }
         try (RawClient client = api.client()) {
-            client.send("GET /v1/kv/b/old HTTP/1.0\r\nExpect: wonders\r\n\r\n");
+            client.send("GET /v1/kv/b/old HTTP/1.0\r\nExpect: unknown\r\n\r\n");
             assertThat(client.receive().text()).isEqualTo("x");
         }
     }

@@ -8,7 +8,7 @@ import coterie.http.RawClient;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Which requests reach which endpoint: paths are taken as they came over the wire. */
+/** Which requests reach which endpoint. Paths are matched without normalization. */
 class RouterBuilderTest {
 
     @AutoClose private final ApiServer api = new ApiServer(3);

@@ -87,10 +87,10 @@ class BatchRouteTest {
                                 + body);
     }
 
-    /** Each look is a round trip, in which the event loop does what is waiting. */
+    /** Each poll is a round trip, which lets the event loop run its pending tasks. */
     private static void await(ApiServer server, BooleanSupplier condition) {
         for (int poll = 0; poll < 3 || !condition.getAsBoolean(); poll++) {
-            assertThat(poll).as("looks").isLessThan(20_000);
+            assertThat(poll).as("polls").isLessThan(20_000);
             server.request("GET", "/health/live");
         }
     }
@@ -254,7 +254,8 @@ class BatchRouteTest {
 
     @Test
     void theRoleIsCheckedForEachRequest() {
-        api.store.commit(new Command.SetStrongCopies(3));
+        /* Access tokens need cluster version 0.2, which this command sets, and a cluster id. */ api
+                .store.commit(new Command.SetStrongCopies(3));
         api.store.commit(new Command.Identify(new ClusterId("00000000000000aa")));
         String admin =
                 "Authorization: Bearer "

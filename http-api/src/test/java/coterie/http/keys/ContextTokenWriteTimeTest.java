@@ -19,7 +19,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The greatest write time that a client has seen goes with its context, there and back. */
+/**
+ * Tests the context tokens of last-write-wins buckets, which carry the latest write time to the
+ * client and back.
+ */
 class ContextTokenWriteTimeTest {
 
     private static final Key KEY = Key.of("b", "last".getBytes(StandardCharsets.UTF_8));

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Expiry headers, touch, and the bucket's default, over a fake store. */
+/**
+ * Tests the expiry headers, touches (PATCH requests that change only the expiry) and a bucket's
+ * default TTL, over a fake store.
+ */
 class ExpiryRoutesTest {
     private static final long NOW = Instant.parse("2040-01-01T00:00:00Z").toEpochMilli();
     private static final String IN_A_MINUTE = "2040-01-01T00:01:00.000Z";
@@ -40,7 +43,8 @@ class ExpiryRoutesTest {
     }
 
     private void upgradeCluster() {
-        api.store.commit(new Command.SetLease(LeaseMetadata.DEFAULT.durationNanos(), Epoch.FIRST));
+        /* Setting the lease raises the cluster version to 0.3, which adds expiry. */ api.store
+                .commit(new Command.SetLease(LeaseMetadata.DEFAULT.durationNanos(), Epoch.FIRST));
         api.store.clusterMillis = NOW;
     }
 

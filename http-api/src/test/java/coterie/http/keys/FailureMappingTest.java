@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a client is told where its request was well formed and could not be met. */
+/** The responses to well-formed requests that the cluster cannot fulfil. */
 class FailureMappingTest {
 
     private ApiServer api;
@@ -92,8 +92,8 @@ class FailureMappingTest {
         assertThat(overloaded.header("Retry-After")).isEqualTo("1");
         api.store.nextWrite = Failure.StorageFull.FULL;
         assertProblem(api.put("/v1/kv/b/k", "x"), 507, "insufficient-storage");
-        api.store.nextWrite = new Failure.NotReady("the shard starts");
-        assertProblem(api.put("/v1/kv/b/k", "x"), 503, "not-ready", "the shard starts");
+        api.store.nextWrite = new Failure.NotReady("the shard is starting");
+        assertProblem(api.put("/v1/kv/b/k", "x"), 503, "not-ready", "the shard is starting");
         api.store.nextRead = new Failure.UnknownMember(new NodeId("n9"));
         assertProblem(api.request("GET", "/v1/kv/b/k"), 404, "not-found", "n9");
         api.store.nextRead = new Failure.InvalidQuorum(5, 4, 3);
@@ -122,7 +122,7 @@ class FailureMappingTest {
                                 + body.length()
                                 + "\r\n\r\n"
                                 + body);
-                // The answer to a later request proves that the body was taken in.
+                // The response to a later request proves that the body has been read.
                 assertThat(first.request("GET", "/health/live").status()).isEqualTo(200);
             }
             assertProblem(api.put("/v1/kv/b/k", body), 429, "overloaded");

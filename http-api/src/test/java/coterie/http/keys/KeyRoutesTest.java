@@ -99,7 +99,7 @@ class KeyRoutesTest {
         RawClient.Response get = api.request("GET", "/v1/kv/b/head");
         RawClient.Response head = api.request("HEAD", "/v1/kv/b/head");
         assertThat(head.status()).isEqualTo(200);
-        // Each says when it was given, which may be in two seconds.
+        // The two responses may have different dates.
         head.headers().remove("date");
         get.headers().remove("date");
         assertThat(head.headers()).isEqualTo(get.headers()).containsEntry("content-length", "12");

@@ -103,7 +103,7 @@ class LockRoutesTest {
             strong.awaitRequests(4);
         }
         long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-        // The request for these counts is the one that runs when the other has ended.
+        // Waits until the metrics request itself is the only one in flight.
         while (!api.request("GET", "/metrics").text().contains("requests_running 1.0\n")) {
             assertThat(System.nanoTime() - deadlineNanos).isNegative();
         }

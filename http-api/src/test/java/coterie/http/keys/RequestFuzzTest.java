@@ -28,7 +28,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whatever a client sends is taken, or rejected with a problem: nothing makes a {@code 500}. */
+/** Every input is either accepted or rejected with a problem. None causes a {@code 500}. */
 @Tag("fuzzing")
 class RequestFuzzTest {
 
@@ -42,7 +42,10 @@ class RequestFuzzTest {
         fuzz(text -> parser.parse(text.getBytes(ISO_8859_1)), validInput.replace("'", "\""));
     }
 
-    /** Netty lets no control character into a header's value. */
+    /**
+     * Builds headers from values that are separated by {@code ~}. Strips control characters, which
+     * Netty does not allow in header values.
+     */
     private static MultiMap headers(String values, String... names) {
         MultiMap headers = MultiMap.caseInsensitiveMultiMap();
         String[] headerValues = values.replaceAll("\\p{Cntrl}", "").split("~", -1);

@@ -16,12 +16,15 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** What goes wrong while an answer is made is that request's problem, and nobody else's. */
+/** A failure while building a response affects only that request. */
 class ResponseFailureTest {
 
     @AutoClose private final ApiServer api = new ApiServer(3);
 
-    /** As no client can write it, but whoever embeds a node. */
+    /**
+     * Stores a value directly, because HTTP could not carry every content type that an embedding
+     * application can.
+     */
     private void store(String key, String contentType) {
         byte[] value = key.getBytes(StandardCharsets.UTF_8);
         api.store.put(
@@ -50,7 +53,7 @@ class ResponseFailureTest {
 
     @Test
     void errorInShardCallbackBecomes500() {
-        api.versionFailure = new StackOverflowError("on purpose");
+        api.versionFailure = new StackOverflowError("injected failure");
         try (RawClient client = api.client()) {
             assertProblem(client.request("GET", "/v1/node"), 500, "internal");
             api.versionFailure = null;
@@ -58,7 +61,7 @@ class ResponseFailureTest {
         }
     }
 
-    /** Some can only be read, and some only guessed. */
+    /** Includes charsets that can only decode, or that detect the encoding. */
     @Test
     void objectDocumentPreservesTextInEveryCharset() throws IOException {
         byte[] value = "hello".getBytes(StandardCharsets.US_ASCII);

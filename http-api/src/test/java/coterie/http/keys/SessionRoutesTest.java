@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How a session is asked for, and what does not go with it. */
+/** Requesting session consistency, and the options that conflict with it. */
 class SessionRoutesTest {
 
     private static final String KEY_PATH = "/v1/kv/b/k";
@@ -78,7 +78,8 @@ class SessionRoutesTest {
     @Test
     void bucketReportsPreviousReplicaCountsUntilTheyAreExplicitlyCleared() {
         String bucket = "/v1/buckets/b";
-        api.store.propose(new Command.SetStrongCopies(3), 1, _ -> {});
+        /* Raises the cluster version to 0.2, which records a bucket's previous replica counts. */ api
+                .store.propose(new Command.SetStrongCopies(3), 1, _ -> {});
         api.put(bucket, "{\"n\":5}");
         api.put(bucket, "{\"n\":2}");
         assertThat(api.request("GET", bucket).header("Coterie-Earlier-N")).isEqualTo("3, 5");

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** What a client can do wrong with strong keys, and what it is told. */
+/** Invalid requests for strong keys, and their error responses. */
 class StrongKeyBadInputTest {
 
     private static final String KEY_PATH = "/v1/strong/b/k";

@@ -79,7 +79,7 @@ class StrongKeyRoutesTest {
         RawClient.Response get = api.request("GET", KEY_PATH);
         RawClient.Response head = api.request("HEAD", KEY_PATH);
         assertThat(head.status()).isEqualTo(200);
-        // Each says when it was given, which may be in two seconds.
+        // The two responses may have different dates.
         head.headers().remove("date");
         get.headers().remove("date");
         assertThat(head.headers()).isEqualTo(get.headers()).containsEntry("content-length", "12");
@@ -246,7 +246,10 @@ class StrongKeyRoutesTest {
         assertThat(strong.requests.getLast().timeoutNanos()).isEqualTo(5_000_000_000L);
     }
 
-    /** Has the lock give so many tokens, and the node see the last one. */
+    /**
+     * Makes the lock issue this many fencing tokens, and uses the last one so that the node knows
+     * it.
+     */
     private void issueTokens(String lock, int tokens) {
         for (int token = 1; token <= tokens; token++) {
             api.send("POST", "/v1/locks/" + lock, "{\"owner\":\"o\"}");
@@ -356,8 +359,8 @@ class StrongKeyRoutesTest {
     void requestsAreRejectedWhenDiskIsFullOrNodeIsStartingOrDraining() {
         strong.nextOutcome = Failure.StorageFull.FULL;
         assertProblem(api.put(KEY_PATH, "x"), 507, "insufficient-storage");
-        strong.nextOutcome = new Failure.NotReady("the shard starts");
-        assertProblem(api.request("GET", KEY_PATH), 503, "not-ready", "the shard starts");
+        strong.nextOutcome = new Failure.NotReady("the shard is starting");
+        assertProblem(api.request("GET", KEY_PATH), 503, "not-ready", "the shard is starting");
         api.gate.drain();
         for (String method : new String[] {"GET", "PUT", "DELETE"}) {
             assertProblem(api.request(method, KEY_PATH), 503, "not-ready", "draining");

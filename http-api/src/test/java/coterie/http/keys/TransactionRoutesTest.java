@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the bodies of transactions and snapshots come to, and how their outcomes are told. */
+/** Parsing of transaction and snapshot bodies, and the responses to their outcomes. */
 class TransactionRoutesTest {
 
     private static final String TRANSACTION_PATH = "/v1/transactions/t1";

@@ -5,19 +5,20 @@ import coterie.storage.StoredRecord;
 /**
  * A bucket's settings, which apply unless a request overrides them.
  *
- * @param n replicas of a key, 1 to 9, capped at the number of members
- * @param r replies that a read needs
- * @param w acknowledgements that a write needs
+ * @param n the number of replicas of a key, 1 to 9, capped at the number of members
+ * @param r the replies that a read needs
+ * @param w the acknowledgements that a write needs
  * @param kind whether fallbacks may replace primaries
  * @param conflict how concurrent values are resolved
- * @param earlierN the bucket's previous values of n, with whose majorities values may have been
+ * @param earlierN the bucket's previous values of n, under which existing values may have been
  *     written
- * @param ttlMillis the time to live of values that are written without their own, or 0 for none; it
- *     applies to strong keys too
- * @param changesMillis how long a consumer of the change feed may stay away, or 0 for no feed
+ * @param ttlMillis the default time to live, or 0 for none; it applies to strong keys too
+ * @param changesMillis the change feed's retention, which is how far a consumer may fall behind, or
+ *     0 for no feed
  * @param feedId changes whenever all cursors become invalid; 0 for no feed
  * @param oldestCursorMillis the cluster time before which cursors had expired when the retention
- *     was last raised, or 0. They stay expired, because their tombstones may be purged
+ *     was last raised, or 0. Those cursors stay expired, because tombstones that they have not
+ *     reached may have been purged
  */
 public record BucketProperties(
         int n,
@@ -41,13 +42,13 @@ public record BucketProperties(
 
     /** How concurrent values are resolved. The ordinals are stored: append only. */
     public enum Conflict {
-        /** They are kept side by side until a client settles it. */
+        /** All concurrent values are kept until a client resolves the conflict. */
         SIBLINGS,
-        /** The one that was written last is shown, by the clocks of those who wrote. */
+        /** A read returns the value with the latest timestamp, as assigned by its coordinator. */
         LAST_WRITE_WINS
     }
 
-    /** Of a bucket whose properties nobody has set. */
+    /** The properties of a bucket that was never configured. */
     public static final BucketProperties DEFAULT =
             new BucketProperties(
                     3,
@@ -57,8 +58,7 @@ public record BucketProperties(
                     Conflict.SIBLINGS);
 
     /**
-     * @throws IllegalArgumentException where n is out of range, or a number of replies or
-     *     acknowledgements is
+     * @throws IllegalArgumentException if n, r, w or another property is out of range
      */
     public BucketProperties {
         if (n < 1 || n > StoredRecord.MAX_REPLICA_COUNT) {
@@ -68,26 +68,27 @@ public record BucketProperties(
         requireAtMostN("r", r, n);
         requireAtMostN("w", w, n);
         if (ttlMillis != 0 && (ttlMillis < MIN_TTL_MILLIS || ttlMillis > MAX_TTL_MILLIS)) {
-            throw new IllegalArgumentException("a time to live of " + ttlMillis + " ms");
+            throw new IllegalArgumentException(
+                    "time to live is out of range: " + ttlMillis + " ms");
         }
         if (changesMillis < 0
                 || changesMillis > MAX_CHANGES_MILLIS
                 || (changesMillis == 0) != (feedId == 0)) {
             throw new IllegalArgumentException(
-                    "a feed of " + changesMillis + " ms with the id " + feedId);
+                    "invalid feed retention " + changesMillis + " ms or feed id " + feedId);
         }
         if (kind == Quorum.Kind.SESSION) {
             throw new IllegalArgumentException("only a request can ask for a session");
         }
     }
 
-    /** Of a bucket that has had no other n. */
+    /** Creates properties with no earlier n, time to live or change feed. */
     public BucketProperties(
             int n, ReplicaCount r, ReplicaCount w, Quorum.Kind kind, Conflict conflict) {
         this(n, r, w, kind, conflict, ReplicationFactors.NONE, 0, 0, 0, 0);
     }
 
-    /** The same, of a bucket that has had these numbers of replicas. */
+    /** Returns a copy with these previous values of n, excluding the current value. */
     public BucketProperties withEarlierN(ReplicationFactors factors) {
         return new BucketProperties(
                 n,
@@ -102,7 +103,7 @@ public record BucketProperties(
                 oldestCursorMillis);
     }
 
-    /** The same with this default time to live, or with 0 for none. */
+    /** Returns a copy with this default time to live, where 0 means none. */
     public BucketProperties withTtl(long millis) {
         return new BucketProperties(
                 n,
@@ -117,31 +118,30 @@ public record BucketProperties(
                 oldestCursorMillis);
     }
 
-    /** The same with this change feed, or with 0 ms for none. */
+    /** Returns a copy with this change feed retention and id, where 0 ms means no feed. */
     public BucketProperties withFeed(long millis, long id) {
         return new BucketProperties(
                 n, r, w, kind, conflict, earlierN, ttlMillis, millis, millis == 0 ? 0 : id, 0);
     }
 
-    /** The same with another {@link #oldestCursorMillis}. */
     public BucketProperties withOldestCursor(long millis) {
         return new BucketProperties(
                 n, r, w, kind, conflict, earlierN, ttlMillis, changesMillis, feedId, millis);
     }
 
-    /** At this cluster time, a consumer must have caught up no earlier than the result. */
+    /** The timestamp of the oldest feed cursor that is still valid at the given cluster time. */
     public long oldestCursorAt(long nowMillis) {
         return Math.max(oldestCursorMillis, nowMillis - changesMillis);
     }
 
-    /** Whether it has a property that version 0.2.0 cannot read. */
+    /** Version 0.2.0 cannot read a bucket with either of these properties. */
     public boolean hasTtlOrFeed() {
         return ttlMillis != 0 || changesMillis != 0;
     }
 
     /**
      * The bucket's r, raised if necessary so that a read overlaps every write that w primaries
-     * stored, also under an earlier n.
+     * stored, including writes under an earlier n.
      *
      * @param memberCount how many members may hold partitions
      */

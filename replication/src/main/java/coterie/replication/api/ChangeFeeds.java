@@ -14,10 +14,11 @@ public interface ChangeFeeds {
     Runnable changes(FeedRequest request, Consumer<FeedOutcome> listener);
 
     /**
-     * Signals that a key should be read again: when a replica first responds with another stamp
-     * than the known one, and whenever the key changes on a replica. The key needs no feed.
+     * Signals that a key should be read again: when a replica's first reply has a version stamp
+     * other than {@code knownStamp}, and whenever the key changes on a replica. The bucket needs no
+     * feed.
      *
-     * @param knownStamp the stamp of what the caller has read, or null if it cannot tell
+     * @param knownStamp the stamp of the version that the caller has read, or null if unknown
      */
     Runnable watch(
             Key key,

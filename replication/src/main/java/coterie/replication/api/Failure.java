@@ -19,11 +19,11 @@ public sealed interface Failure
                 FeedOutcome {
 
     /**
-     * Too few replicas responded, the quorum became impossible, or a read did not reach its
-     * context.
+     * Too few replicas responded, the quorum became impossible, or a read's result did not cover
+     * the requested context.
      *
-     * @param required how many had to respond
-     * @param received how many did
+     * @param required the number of replies needed
+     * @param received the number of replies received
      * @param replicas the result at each replica
      * @param outcome for a write, whether it may have been applied; {@link Outcome#NOTHING_DONE}
      *     for a read
@@ -31,12 +31,12 @@ public sealed interface Failure
     record QuorumNotMet(int required, int received, List<ReplicaReport> replicas, Outcome outcome)
             implements Failure {
 
-        /** The same, where an earlier step may have left something behind. */
+        /** Returns a copy for a request in which an earlier step may have stored the write. */
         public QuorumNotMet withUnknownOutcome() {
             return new QuorumNotMet(required, received, replicas, Outcome.UNKNOWN);
         }
 
-        /** The same, where it was the node's own lease that was missing in the end. */
+        /** Returns a copy that reports the node's ring lease as expired. */
         public QuorumNotMet withExpiredLease(NodeId node) {
             List<ReplicaReport> reports = new ArrayList<>(replicas);
             reports.removeIf(report -> report.replica().node().equals(node));
@@ -48,7 +48,7 @@ public sealed interface Failure
     /** The possible effect of a failed request. The ordinals go over the wire: append only. */
     enum Outcome {
         NOTHING_DONE,
-        /** The write may surface later, and is never undone. */
+        /** The write may become visible later, and is never rolled back. */
         UNKNOWN
     }
 
@@ -62,29 +62,30 @@ public sealed interface Failure
     /** A replica's state when the request ended. The ordinals go over the wire: append only. */
     enum ReplicaState {
         OK,
-        /** It was asked and has not answered in time. */
+        /** The replica did not reply in time. */
         TIMEOUT,
-        /** No connection, or the failure detector holds it for dead. */
+        /** There is no connection, or the failure detector considers the replica dead. */
         UNREACHABLE,
-        /** It does not know all that it was once told, and may not count for a strict read. */
+        /** The replica may have lost writes, so it does not count for a strict read. */
         UNVERIFIED,
         OVERLOADED,
         FULL,
         NOT_READY,
-        /** Its disk failed, or it could not make sense of the request. */
+        /** The replica's disk failed, or it could not process the request. */
         FAILED,
-        /** It had not answered yet when the quorum had become impossible without it. */
+        /** The replica had not replied yet when other failures made the quorum impossible. */
         PENDING,
-        /** It coordinated, and its lease on the ring ran out before it could answer. */
+        /** The replica was the coordinator, and its ring lease expired before it could respond. */
         NO_LEASE
     }
 
     /**
      * N, R or W is out of range.
      *
-     * @param n the N asked for, or the bucket's
-     * @param required the R or W asked for or the bucket's, null where it is a word
-     * @param members how many members there are
+     * @param n the requested N, or the bucket's default
+     * @param required the requested R or W, or the bucket's default; null for a symbolic count such
+     *     as {@code quorum}
+     * @param members the number of members
      */
     record InvalidQuorum(int n, @Nullable Integer required, int members) implements Failure {}
 
@@ -93,18 +94,21 @@ public sealed interface Failure
         OVERLOADED
     }
 
-    /** Disk or map of the coordinating replica is full; nothing was done. */
+    /** The coordinating replica's disk or LMDB memory map is full; nothing was done. */
     enum StorageFull implements Failure {
         FULL
     }
 
     /**
-     * The node does not serve at this moment; nothing was done.
+     * The node cannot serve the request at the moment; nothing was done.
      *
-     * @param reason for people
+     * @param reason a human-readable explanation
      */
     record NotReady(String reason) implements Failure {
-        /** Version 0.2.0 would take the keys of a collection for corruption. */
+        /**
+         * Collections need a completed upgrade, because version 0.2.0 would treat their keys as
+         * corrupt.
+         */
         public static final NotReady NO_COLLECTIONS = untilUpgrade("a collection or a range read");
 
         /** A request needs cluster time, and the node has none. */
@@ -131,11 +135,12 @@ public sealed interface Failure
      */
     record NoLease(NodeId node) implements Failure {}
 
-    /** The member that was asked for by name is not one of the cluster. */
+    /** The request names a node that is not a member of the cluster. */
     record UnknownMember(NodeId node) implements Failure {}
 
     /**
-     * The request timed out on a strong key that transactions held. A write's outcome is unknown.
+     * The request timed out because transactions kept a strong key locked. A write's outcome is
+     * unknown.
      */
     record Contended(Key key) implements Failure {}
 }

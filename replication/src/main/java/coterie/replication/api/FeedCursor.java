@@ -17,15 +17,15 @@ import java.util.zip.CRC32C;
  * A consumer's position in a change feed, which any node can continue from.
  *
  * @param caughtUpAtMillis the cluster time at which the consumer began or last caught up
- * @param shardCounts the number of shards of each member, as last heard
- * @param positions how far each shard's rows have been passed
+ * @param shardCounts the last known number of shards of each member
+ * @param positions how far each shard's changes have been consumed
  */
 public record FeedCursor(
         long feedId,
         long caughtUpAtMillis,
         SortedMap<NodeId, Integer> shardCounts,
         SortedMap<ShardId, ChangePosition> positions) {
-    /** The most characters of a cursor, which must fit a request's headers. */
+    /** The maximum length of an encoded cursor, which must fit into a request's headers. */
     public static final int MAX_LENGTH = 24 * 1024;
 
     private static final int FORMAT = 1;
@@ -39,7 +39,10 @@ public record FeedCursor(
         }
     }
 
-    /** The text for clients. Its checksum covers the filter, for which alone it is valid. */
+    /**
+     * Encodes the cursor for clients. The checksum includes the filter, so the cursor is valid only
+     * with that filter.
+     */
     public String encode(ChangeFilter filter) {
         Output out = new Output();
         out.u8(FORMAT);
@@ -60,7 +63,7 @@ public record FeedCursor(
         return Base64.getUrlEncoder().withoutPadding().encodeToString(out.toBytes());
     }
 
-    /** Reads a text of {@link #encode}. */
+    /** Parses the output of {@link #encode}. */
     public static FeedCursor decode(String text, ChangeFilter filter) throws MalformedException {
         try {
             byte[] bytes = Base64.getUrlDecoder().decode(text);

@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
 /** The result of a request for a page of a change feed. */
 public sealed interface FeedOutcome permits FeedOutcome.Events, FeedOutcome.Rejection, Failure {
     /**
-     * A page.
+     * A page of events.
      *
-     * @param isCaughtUp whether the consumer now has every write that a majority had when the page
-     *     was requested
+     * @param isCaughtUp whether the consumer has now received every write that a majority of
+     *     replicas had stored when the page was requested
      */
     record Events(List<Event> events, FeedCursor cursor, boolean isCaughtUp)
             implements FeedOutcome {}
@@ -39,7 +39,7 @@ public sealed interface FeedOutcome permits FeedOutcome.Events, FeedOutcome.Reje
     /** Why the request can never succeed. */
     enum Rejection implements FeedOutcome {
         NO_FEED,
-        /** The cursor is from before the retention was lowered, or the cluster restored. */
+        /** The cursor predates a reduction of the feed's retention, or a restore of the cluster. */
         OTHER_FEED,
         /** Tombstones that the consumer has not seen may have been purged. */
         TOO_OLD

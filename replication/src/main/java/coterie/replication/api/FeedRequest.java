@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A request for one page of a change feed.
  *
- * @param since where to continue, or null to begin
- * @param startsFromNow whether a consumer that begins wants only the writes from now on
+ * @param since the cursor to continue from, or null for a new consumer
+ * @param startsFromNow whether a new consumer skips all earlier writes
  * @param limit the maximum number of events, 1 to {@link #MAX_EVENTS}
  * @param waitNanos how long to wait for a first event
  * @param timeoutNanos the timeout of each pass over the replicas
@@ -26,7 +26,6 @@ public record FeedRequest(
         return new FeedRequest(filter, cursor, false, limit, nextWaitNanos, timeoutNanos);
     }
 
-    /** The same request with another wait. */
     public FeedRequest withWait(long nanos) {
         return new FeedRequest(filter, since, startsFromNow, limit, nanos, timeoutNanos);
     }

@@ -7,11 +7,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client's read.
  *
- * @param key the key
- * @param minContext the context that the response must include, or null
- * @param n the N asked for, or null for the bucket's
- * @param r the R asked for, or null for the bucket's
- * @param kind the kind of quorum asked for, or null for the bucket's
+ * @param minContext the causal context that the response must cover, or null
+ * @param n the requested N, or null for the bucket's default
+ * @param r the requested R, or null for the bucket's default
+ * @param kind the requested kind of quorum, or null for the bucket's default
  * @param timeoutNanos the timeout, counted from when the node accepts the request
  * @param trace records the request's steps, or null
  */
@@ -24,7 +23,7 @@ public record GetRequest(
         long timeoutNanos,
         @Nullable RequestTrace trace) {
 
-    /** One that is not traced. */
+    /** Creates an untraced read. */
     public GetRequest(
             Key key,
             @Nullable CausalContext minContext,
@@ -35,12 +34,11 @@ public record GetRequest(
         this(key, minContext, n, r, kind, timeoutNanos, null);
     }
 
-    /** The same read, whose answer must include just this, with so much time left. */
+    /** Returns a copy with another required context and timeout. */
     public GetRequest withMinContext(CausalContext context, long remainingNanos) {
         return new GetRequest(key, context, n, r, kind, remainingNanos, trace);
     }
 
-    /** The same read, with so much time left. */
     public GetRequest withTimeout(long remainingNanos) {
         return new GetRequest(key, minContext, n, r, kind, remainingNanos, trace);
     }

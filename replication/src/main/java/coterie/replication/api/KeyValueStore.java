@@ -18,10 +18,13 @@ public interface KeyValueStore {
     /** Writes or deletes a key. */
     void put(PutRequest request, Consumer<WriteOutcome> listener);
 
-    /** Reads what one member holds and nothing else. It repairs nothing. */
+    /** Reads only the record that one member stores, without read repair. */
     void readReplica(Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener);
 
-    /** Lists the live keys of a bucket, each partition answered by one replica. */
+    /**
+     * Lists the live keys of a bucket. Unless the request sets R, one replica serves each
+     * partition.
+     */
     void list(ListRequest request, Consumer<ListOutcome> listener);
 
     /** Reads a range of keys from their primaries. */

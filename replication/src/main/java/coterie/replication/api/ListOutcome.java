@@ -9,8 +9,8 @@ public sealed interface ListOutcome permits ListOutcome.Listed, Failure {
     /**
      * Live keys in byte order.
      *
-     * @param next to be given as {@code after} of the next request, or null on the last page
+     * @param next the value for {@code after} in the next request, or null on the last page
      */
-    @SuppressWarnings("ArrayRecordComponent") // an answer, compared by nobody
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Listed(List<byte[]> keys, byte @Nullable [] next) implements ListOutcome {}
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *     enough, even a stale one
  * @param timeoutNanos the timeout
  */
-@SuppressWarnings("ArrayRecordComponent") // a request, compared by nobody
+@SuppressWarnings("ArrayRecordComponent") // never compared
 public record ListRequest(
         String bucket,
         byte[] prefix,
@@ -22,10 +22,10 @@ public record ListRequest(
         @Nullable ReplicaCount r,
         long timeoutNanos) {
 
-    /** The most keys of one answer. */
+    /** The maximum number of keys in one response. */
     public static final int MAX_LIMIT = 10_000;
 
-    /** One that any replica may answer. */
+    /** Creates a request that any single replica may serve. */
     public ListRequest(
             String bucket, byte[] prefix, byte @Nullable [] after, int limit, long timeoutNanos) {
         this(bucket, prefix, after, limit, null, timeoutNanos);

@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client's write to an ordinary key.
  *
- * @param context the client's context, or null for none
+ * @param context the client's causal context, or null for none
  * @param latestWriteMillis the greatest write time that the client has seen, or null; used only
  *     with last-write-wins
- * @param n the N asked for, or null for the bucket's
- * @param w the W asked for, or null for the bucket's
- * @param kind the kind of quorum asked for, or null for the bucket's
+ * @param n the requested N, or null for the bucket's default
+ * @param w the requested W, or null for the bucket's default
+ * @param kind the requested kind of quorum, or null for the bucket's default
  * @param timeoutNanos the timeout, counted from when the node accepts the request
  * @param trace records the request's steps, or null
  */
@@ -40,22 +40,19 @@ public record PutRequest(
         this(key, new KeyWrite.Store(value), context, null, n, w, kind, timeoutNanos, null);
     }
 
-    /** The same with so much time. */
     public PutRequest withTimeout(long nanos) {
         return new PutRequest(key, action, context, latestWriteMillis, n, w, kind, nanos, trace);
     }
 
-    /** The same, as from a client that has seen this context and this write time. */
+    /** Returns a copy with another client context and latest write time. */
     public PutRequest withContext(CausalContext newContext, @Nullable Long millis) {
         return new PutRequest(key, action, newContext, millis, n, w, kind, timeoutNanos, trace);
     }
 
-    /** The same, as from a client that has seen this write time. */
     public PutRequest withLatestWriteMillis(long millis) {
         return new PutRequest(key, action, context, millis, n, w, kind, timeoutNanos, trace);
     }
 
-    /** The same write, followed by the trace. */
     public PutRequest withTrace(RequestTrace newTrace) {
         return new PutRequest(
                 key, action, context, latestWriteMillis, n, w, kind, timeoutNanos, newTrace);

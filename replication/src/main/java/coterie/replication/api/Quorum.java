@@ -13,35 +13,36 @@ public record Quorum(int n, int required, Kind kind) {
 
     /** Which nodes count towards a quorum. */
     public enum Kind {
-        /** The primaries' alone. */
+        /** Only primaries count. */
         STRICT,
         /**
-         * Those of fallbacks as well, each in the place of a primary that does not answer (DeCandia
-         * et al., "Dynamo", SOSP 2007, §4.6).
+         * Fallbacks count too, each replacing a primary that does not respond (DeCandia et al.,
+         * "Dynamo", SOSP 2007, §4.6).
          */
         SLOPPY,
         /**
-         * Those of a majority of the primaries at least, by each n that the bucket has had; and a
-         * write replaces what a majority holds. Of requests only.
+         * At least a majority of the primaries must respond, for every n that the bucket has had,
+         * and a write replaces the values that a majority stores. Only a request can select this
+         * kind, not a bucket.
          */
         SESSION
     }
 
     public Quorum {
         if (n < 1 || n > StoredRecord.MAX_REPLICA_COUNT || required < 1 || required > n) {
-            throw new IllegalArgumentException("no quorum: " + required + " of " + n);
+            throw new IllegalArgumentException("invalid quorum: required=" + required + ", n=" + n);
         }
     }
 
     /**
-     * Whether any two such quorums share a replica, so that reads that write back never go back in
-     * time: a majority of primaries.
+     * Whether this quorum is a majority of the primaries. Any two such quorums share a replica, so
+     * reads that write their result back are monotonic.
      */
     public boolean isStrictMajority() {
         return !isSloppy() && 2 * required > n;
     }
 
-    /** Whether fallbacks may stand in for primaries. */
+    /** Whether fallbacks may replace primaries. */
     public boolean isSloppy() {
         return kind == Kind.SLOPPY;
     }

@@ -9,15 +9,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param n the number of replicas of the key, 1 to {@value StoredRecord#MAX_REPLICA_COUNT}, capped
  *     at the current number of members
- * @param count how many of them must respond
+ * @param count how many replicas must respond
  * @param kind whose responses count
- * @param earlierN other values of N, of each of which a majority must also respond: two of the
- *     first three nodes and three of five need not intersect
+ * @param earlierN previous values of N. A majority must also respond for each of them, because two
+ *     of the first three nodes and three of five need not intersect
  */
 public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, ReplicationFactors earlierN) {
 
     /**
-     * @throws IllegalArgumentException where N is out of range, or a number of answers is below 1
+     * @throws IllegalArgumentException if N is out of range, or the count is not between 1 and N
      */
     public QuorumSpec {
         boolean isValid =
@@ -25,26 +25,25 @@ public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, Replicatio
                         && n <= StoredRecord.MAX_REPLICA_COUNT
                         && (count.resolve(n) >= 1 && count.resolve(n) <= n);
         if (!isValid) {
-            throw new IllegalArgumentException("no terms: " + count + " of " + n);
+            throw new IllegalArgumentException("invalid quorum: count=" + count + ", n=" + n);
         }
     }
 
-    /** By one N alone. */
+    /** Creates a quorum without earlier values of N. */
     public QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind) {
         this(n, count, kind, ReplicationFactors.NONE);
     }
 
     /**
-     * Settles what a request asks for.
+     * Combines a request's parameters with the bucket's defaults.
      *
      * @param n the request's N, or null for the default
      * @param count the request's R or W, or null for the default
      * @param kind the request's kind, or null for the default
-     * @param defaultCount the bucket's r or w, which counts as N where it is greater
-     * @param bucket the bucket's properties; its n counts as the number of members where it is
-     *     greater
+     * @param defaultCount the bucket's r or w, which is capped at N
+     * @param bucket the bucket's properties, whose n is capped at the number of members
      * @param memberCount how many members may hold partitions
-     * @return the terms, or null if N, R or W is out of range
+     * @return the quorum, or null if N, R or W is out of range
      */
     public static @Nullable QuorumSpec fromRequest(
             @Nullable Integer n,
@@ -74,14 +73,14 @@ public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, Replicatio
                 isSession ? bucket.earlierN() : ReplicationFactors.NONE);
     }
 
-    /** The same, and a majority by each of these. */
+    /** Returns a copy that also requires a majority for each of these values of N. */
     public QuorumSpec withEarlierN(ReplicationFactors factors) {
         return new QuorumSpec(n, count, kind, factors);
     }
 
     /**
-     * Those by which a read writes back. Only sessions write by an earlier n, so other requests
-     * make no copies beyond the present one.
+     * The quorum with which a read writes its result back. Only session requests keep the earlier
+     * values of N, so other requests create no replicas beyond the current N.
      */
     public QuorumSpec forWriteBack() {
         return kind == Quorum.Kind.SESSION || earlierN.isEmpty()
@@ -89,26 +88,28 @@ public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, Replicatio
                 : withEarlierN(ReplicationFactors.NONE);
     }
 
-    /** The greatest N of all, which is how many replicas have to keep what is written. */
+    /**
+     * The greatest of the current and earlier values of N, which is how many replicas must keep a
+     * write.
+     */
     public int maxReplicaCount() {
         return Math.max(n, earlierN.max());
     }
 
-    /** What a default comes to, which counts as N where it is greater. */
     private static ReplicaCount capAtN(ReplicaCount count, int n) {
         return count.resolve(n) > n ? ReplicaCount.Symbolic.ALL : count;
     }
 
     /**
-     * What a listing of a bucket asks for, of primaries alone, since hints are not listed.
+     * The quorum for listing a bucket. Only primaries count, because hints are not listed.
      *
-     * @param r counts as N where it is greater
+     * @param r the number of replies needed, which is capped at N
      */
     public static QuorumSpec ofListing(BucketProperties bucket, ReplicaCount r) {
         return new QuorumSpec(bucket.n(), capAtN(r, bucket.n()), Quorum.Kind.STRICT);
     }
 
-    /** What they come to among so many members. */
+    /** Computes the concrete N and required count for a cluster of this size. */
     public Quorum resolve(int memberCount) {
         int replicas = Math.min(n, memberCount);
         int minRequired =
@@ -117,7 +118,7 @@ public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, Replicatio
                 replicas, Math.clamp(count.resolve(replicas), minRequired, replicas), kind);
     }
 
-    /** Whether fallbacks may stand in for primaries. */
+    /** Whether fallbacks may replace primaries. */
     public boolean isSloppy() {
         return kind == Quorum.Kind.SLOPPY;
     }

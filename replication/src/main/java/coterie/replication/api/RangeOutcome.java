@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 public sealed interface RangeOutcome permits RangeOutcome.Page, Failure {
 
     /**
-     * Live keys in the requested order. Each key of the range up to {@code next} is present or
-     * absent as a read of that key alone could have found it during the request.
+     * Live keys in the requested order. For each key of the range up to {@code next}, the page
+     * shows a state that a single-key read could have returned during the request.
      *
      * @param entries may be fewer than the limit, or none, even if more keys follow
      * @param next the last key examined, which may be deleted; null at the end of the range

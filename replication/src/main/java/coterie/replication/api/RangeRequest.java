@@ -72,7 +72,6 @@ public record RangeRequest(
         return new RangeRequest(keyRange().after(next), limit, maxBytes, r, timeoutNanos);
     }
 
-    /** The same request with another timeout. */
     public RangeRequest withTimeout(long nanos) {
         return new RangeRequest(keyRange(), limit, maxBytes, r, nanos);
     }

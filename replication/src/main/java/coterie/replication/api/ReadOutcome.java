@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
 
     /**
-     * The merged record of the replicas, or its visible part with last-write-wins.
+     * The merged record of the replicas, or only its winning sibling with last-write-wins.
      *
      * @param siblings absent ({@link Siblings#isAbsent}) if the key was never written or only
      *     tombstones remain
@@ -18,7 +18,7 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
     record Read(Siblings siblings, QuorumReceipt receipt, @Nullable Long latestWriteMillis)
             implements ReadOutcome {
 
-        /** In a bucket that keeps siblings. */
+        /** Creates a result without a write time, for a bucket that keeps siblings. */
         public Read(Siblings siblings, QuorumReceipt receipt) {
             this(siblings, receipt, null);
         }
@@ -32,7 +32,10 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
                     lastWriteWins ? maxSiblingWriteMillis() : latestWriteMillis);
         }
 
-        /** All of it, as one member holds it where the last write wins. */
+        /**
+         * Adds the latest write time but keeps all siblings, for inspecting one replica in a
+         * last-write-wins bucket.
+         */
         public Read withLatestWriteMillis() {
             return new Read(siblings, receipt, maxSiblingWriteMillis());
         }

@@ -3,7 +3,7 @@ package coterie.replication.api;
 /** A requested R or W, before it is resolved against N. */
 public sealed interface ReplicaCount {
 
-    /** As many as N makes of it. */
+    /** The number of required responses for a key with {@code n} replicas. */
     int resolve(int n);
 
     /** A fixed number. More than N is an error. */

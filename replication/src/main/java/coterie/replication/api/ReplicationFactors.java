@@ -11,15 +11,15 @@ import java.util.stream.IntStream;
  */
 public record ReplicationFactors(int bits) {
 
-    /** The empty one. */
     public static final ReplicationFactors NONE = new ReplicationFactors(0);
 
     /**
-     * @throws IllegalArgumentException where one is out of range
+     * @throws IllegalArgumentException if a factor is out of range
      */
     public ReplicationFactors {
         if ((bits & 1) != 0 || bits >>> (StoredRecord.MAX_REPLICA_COUNT + 1) != 0) {
-            throw new IllegalArgumentException("the bits " + bits + " are no set of N");
+            throw new IllegalArgumentException(
+                    "replication factor is out of range in bit set " + bits);
         }
     }
 
@@ -35,12 +35,12 @@ public record ReplicationFactors(int bits) {
         return new ReplicationFactors(bits & ~(1 << n));
     }
 
-    /** The greatest, or less than 1 where there is none. */
+    /** The greatest factor, or -1 if the set is empty. */
     int max() {
         return Integer.SIZE - 1 - Integer.numberOfLeadingZeros(bits);
     }
 
-    /** All of them, the least first. */
+    /** The factors in ascending order. */
     public List<Integer> values() {
         return isEmpty()
                 ? List.of()

@@ -9,13 +9,14 @@ import java.util.function.Consumer;
  */
 public interface ReportService {
 
-    /** A longer report counts as failed, since it would not fit the smallest frame. */
+    /** A longer report counts as failed, because it would exceed the lowest frame size limit. */
     int MAX_BYTES = 1 << 19;
 
     /**
-     * A member's answer.
+     * A member's reply.
      *
-     * @param state {@code FAILED} also where its version knows no reports, or not this topic
+     * @param state the result, which is also {@code FAILED} if the member's version does not
+     *     support reports or this topic
      * @param text empty unless the state is {@code OK}
      */
     record Report(ReplicaState state, String text) {
@@ -35,9 +36,12 @@ public interface ReportService {
         void report(String topic, Consumer<Report> listener);
     }
 
-    /** Asks a member, which may be this node. The listener is called once, on any thread. */
+    /**
+     * Requests a report from a member, which may be this node. The listener is called once, on any
+     * thread.
+     */
     void requestReport(NodeId member, String topic, long timeoutNanos, Consumer<Report> listener);
 
-    /** Names this node's reporter. Until then the node has nothing to report. */
+    /** Until a reporter is set, the node has nothing to report. */
     void setReporter(Reporter reporter);
 }

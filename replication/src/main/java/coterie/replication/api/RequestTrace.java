@@ -13,7 +13,7 @@ public final class RequestTrace {
     /** Further steps are left out. */
     public static final int MAX_STEPS = 64;
 
-    /** The answer of a step that has none yet. */
+    /** The response text of a step that is still waiting. */
     public static final String PENDING = "pending";
 
     private volatile List<Step> steps = List.of();
@@ -22,9 +22,9 @@ public final class RequestTrace {
     /**
      * A request from one node to another, or to itself.
      *
-     * @param atNanos since the request's first step
-     * @param nanos until the response arrived
-     * @param response empty if the step is not a request, as for a hedge
+     * @param atNanos the start time, relative to the trace's first step
+     * @param nanos the time until the response arrived
+     * @param response empty if the step is not a request, such as the decision to hedge a read
      */
     public record Step(
             NodeId from,
@@ -38,7 +38,7 @@ public final class RequestTrace {
         return steps;
     }
 
-    /** Adds a step, and returns its number. */
+    /** Adds a step, and returns its index. */
     public int add(NodeId from, NodeId to, String description, String response, long nowNanos) {
         if (steps.isEmpty()) {
             originNanos = nowNanos;
@@ -64,8 +64,8 @@ public final class RequestTrace {
     }
 
     /**
-     * Adds the steps of a node that was handed the request. Clocks differ, so they are placed at
-     * the hand-over.
+     * Adds the steps of the node to which the request was forwarded. The nodes' clocks differ, so
+     * the times are counted from the start of the forwarding step.
      */
     public void addForwardedSteps(int stepIndex, List<Step> remoteSteps) {
         if (stepIndex < MAX_STEPS) {

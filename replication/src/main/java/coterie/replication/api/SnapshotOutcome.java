@@ -7,13 +7,13 @@ import java.util.SortedMap;
 public sealed interface SnapshotOutcome
         permits SnapshotOutcome.Taken, SnapshotOutcome.TooLarge, Failure {
 
-    /** The most bytes of all values together, since the node holds them until it has answered. */
+    /** The maximum total size of the values, which the node holds in memory until it responds. */
     int MAX_BYTES = 16 << 20;
 
-    /** The keys that had a value, at one moment between request and answer. */
+    /** The keys that had a value at a single instant between request and response. */
     record Taken(SortedMap<Key, StrongOutcome.Found> values) implements SnapshotOutcome {}
 
-    /** The values have more than {@link #MAX_BYTES}. */
+    /** The values exceed {@link #MAX_BYTES}. */
     enum TooLarge implements SnapshotOutcome {
         TOO_LARGE
     }

@@ -15,23 +15,23 @@ public interface StrongKeys {
     /** Reads or changes a key. */
     void execute(StrongRequest request, Consumer<StrongOutcome> listener);
 
-    /** Changes several keys, all or none. */
+    /** Changes several keys atomically. */
     void transact(TransactionRequest request, Consumer<TransactionOutcome> listener);
 
-    /** Reads 1 to {@value TransactionRequest#MAX_KEYS} different keys at one moment. */
+    /** Reads 1 to {@value TransactionRequest#MAX_KEYS} distinct keys at a single instant. */
     void snapshot(List<Key> keys, long timeoutNanos, Consumer<SnapshotOutcome> listener);
 
     /**
-     * Lists the strong keys of a bucket that have a value. A key that changes meanwhile may be
-     * missing, or be there too long.
+     * Lists the strong keys of a bucket that have a value. A key that changes during the listing
+     * may be missing, or still be listed after its deletion.
      *
-     * @param request of which the R is of no account
+     * @param request the listing, whose R is ignored
      */
     void listStrong(ListRequest request, Consumer<ListOutcome> listener);
 
     /** Reads a range of keys. Each key is read linearizably, but the page is not a snapshot. */
     void rangeStrong(RangeRequest request, Consumer<RangeOutcome> listener);
 
-    /** What they wait for at this node. */
+    /** This node's pending work for strong keys. */
     StrongStatus strongStatus();
 }

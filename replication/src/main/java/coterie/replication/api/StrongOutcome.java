@@ -17,7 +17,7 @@ public sealed interface StrongOutcome
                 StrongOutcome.Unresolved,
                 Failure {
 
-    /** What a reader finds in a state. */
+    /** The result of reading a register in this state. */
     static StrongOutcome of(RegisterState state) {
         Version version = state.version();
         Content content = state.content();
@@ -27,11 +27,12 @@ public sealed interface StrongOutcome
     /**
      * The key's value at one moment between request and response.
      *
-     * @param ageNanos how long a replica has held this version, at least; known for locks only
+     * @param ageNanos a lower bound on how long a replica has held this version; known only for
+     *     locks
      */
     record Found(Version version, Content content, long ageNanos) implements StrongOutcome {
 
-        /** Of unknown age. */
+        /** Creates a result of unknown age. */
         public Found(Version version, Content content) {
             this(version, content, 0);
         }
@@ -45,7 +46,8 @@ public sealed interface StrongOutcome
     /**
      * The change has taken effect.
      *
-     * @param version of what is there now, or of its deletion; null where nothing was to delete
+     * @param version the version of the new value or of the delete; null if there was nothing to
+     *     delete
      */
     record Changed(@Nullable Version version) implements StrongOutcome {}
 
@@ -55,19 +57,22 @@ public sealed interface StrongOutcome
     /**
      * The condition did not hold, and nothing was changed.
      *
-     * @param currentVersion the version of the value that was there, or null where there was none
+     * @param currentVersion the version of the key's value, or null if it had none
      */
     record ConditionFailed(@Nullable Version currentVersion) implements Rejection {}
 
     /**
-     * The key is fenced, and the request had a lower fencing token or one of another lock. Nothing
-     * was changed.
+     * The request's fencing token is lower than one that the key has seen, or belongs to a
+     * different lock. Nothing was changed.
      *
      * @param highestToken the highest fencing token that the key has seen
      */
     record Fenced(FencingToken highestToken) implements Rejection {}
 
-    /** Another change of the key, or another transaction, has had this id. Nothing was changed. */
+    /**
+     * The id was already used by a different change of the key, or a different transaction. Nothing
+     * was changed.
+     */
     enum IdInUse implements StrongOutcome, TransactionOutcome {
         ID_IN_USE
     }

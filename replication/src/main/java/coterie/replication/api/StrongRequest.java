@@ -30,10 +30,13 @@ public record StrongRequest(
         long timeoutNanos,
         @Nullable RequestTrace trace) {
 
-    /** The most bytes of a value whatever the settings say: each promise rewrites and sends it. */
+    /**
+     * The maximum size of a value regardless of settings, because each Paxos promise rewrites and
+     * sends the value.
+     */
     public static final int MAX_VALUE_BYTES = 4 << 20;
 
-    /** One that is not traced. */
+    /** Creates an untraced request. */
     public StrongRequest(
             Key key, Action action, @Nullable FencingToken fencingToken, long timeoutNanos) {
         this(key, action, fencingToken, timeoutNanos, null);
@@ -48,14 +51,15 @@ public record StrongRequest(
     }
 
     /**
-     * Places an intent on the key, if the condition holds.
+     * Places a transaction's intent (a provisional write) on the key, if the condition holds.
      *
-     * @param mayWait whether it may wait for the key's holder without risking a deadlock
+     * @param mayWait whether the transaction can wait for another transaction that holds the key
+     *     without risking a deadlock
      */
     public record PlaceIntent(Intent intent, Condition condition, boolean mayWait)
             implements Action {
 
-        /** One that does not wait. */
+        /** Creates an action that does not wait. */
         public PlaceIntent(Intent intent, Condition condition) {
             this(intent, condition, false);
         }
@@ -75,8 +79,8 @@ public record StrongRequest(
      * @param condition must hold, or nothing is changed
      * @param value the new content, or a tombstone to delete the key
      * @param requestId makes the change idempotent, or null
-     * @param expiryAsSent the expiry as the client wrote it, or empty. A retry is compared by this,
-     *     because a time to live gives each attempt another expiry time
+     * @param expiryAsSent the expiry as the client wrote it, or empty. Retries are matched by this
+     *     text, because a time to live yields a different expiry time on each attempt
      */
     public record Change(
             Condition condition, Value value, @Nullable String requestId, String expiryAsSent)
@@ -85,38 +89,36 @@ public record StrongRequest(
             expiryAsSent = value.hasExpiry() ? expiryAsSent : "";
         }
 
-        /** One whose client named no expiry. */
+        /** Creates a change without a client-specified expiry. */
         public Change(Condition condition, Value value, @Nullable String requestId) {
             this(condition, value, requestId, "");
         }
 
-        /** One without a request id. */
+        /** Creates a change without a request id. */
         public Change(Condition condition, Value value) {
             this(condition, value, null);
         }
     }
 
-    /** Whether it does no harm to carry it out twice. */
     public boolean isIdempotent() {
         return switch (action) {
             case Read _, Inspect _, ResolveIntent _ -> true;
             case Change change -> change.requestId() != null;
-            // A late copy could come after the commit, and undo what was written since.
+            // A delayed duplicate could arrive after the commit, and undo later writes.
             case PlaceIntent _ -> false;
         };
     }
 
-    /** Whether it leaves the key's value and intent as they are. */
+    /** Whether the request leaves the key's value and intent unchanged. */
     public boolean isRead() {
         return action instanceof Read || action instanceof Inspect;
     }
 
-    /** The same, with so much time left. */
     public StrongRequest withTimeout(long nanos) {
         return new StrongRequest(key, action, fencingToken, nanos, trace);
     }
 
-    /** What the register is asked for, without the request id. */
+    /** Converts the request to a register operation, which omits the request id. */
     public RegisterOperation toOperation(Supplier<Version> versions) {
         return switch (action) {
             case Read _, Inspect _ -> new RegisterOperation.Read(fencingToken);
@@ -132,9 +134,9 @@ public record StrongRequest(
     }
 
     /**
-     * What the sender is told of the wish's outcome.
+     * Converts the operation's result to the outcome for the sender.
      *
-     * @param quorumFailure says which replicas were missing
+     * @param quorumFailure creates the failure that lists the missing replicas
      */
     public StrongOutcome toOutcome(
             RegisterResult result, Epoch epoch, Function<Failure.Outcome, Failure> quorumFailure) {

@@ -13,9 +13,9 @@ public sealed interface TransactionOutcome
                 StrongOutcome.IdInUse,
                 Failure {
 
-    /** All its writes have taken effect, with this version. */
+    /** All writes have taken effect, with this version. */
     record Committed(Version version) implements TransactionOutcome {}
 
-    /** Nothing was changed, because of this key. */
+    /** This key's condition or fencing check failed, so nothing was changed. */
     record Rejected(Key key, StrongOutcome.Rejection reason) implements TransactionOutcome {}
 }

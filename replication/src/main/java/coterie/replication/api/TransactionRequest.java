@@ -19,13 +19,16 @@ import org.jspecify.annotations.Nullable;
 public record TransactionRequest(
         String id, List<Part> parts, @Nullable FencingToken fencingToken, long timeoutNanos) {
 
-    /** The most keys of a transaction or a snapshot. */
+    /** The maximum number of keys in a transaction or a snapshot. */
     public static final int MAX_KEYS = 128;
 
-    /** The most bytes of all new values together. */
+    /** The maximum total size of the new values. */
     public static final int MAX_BYTES = 4 << 20;
 
-    /** The most bytes of a transaction in JSON: room for those values in base64, and their keys. */
+    /**
+     * The maximum size of a transaction in JSON, which allows for its keys and base64-encoded
+     * values.
+     */
     public static final int MAX_DOCUMENT_BYTES = 2 * MAX_BYTES;
 
     public TransactionRequest {
@@ -40,13 +43,12 @@ public record TransactionRequest(
      */
     public record Part(
             Key key, Condition condition, @Nullable Value newValue, String expiryAsSent) {
-        /** One whose client named no expiry. */
+        /** Creates a part without a client-specified expiry. */
         public Part(Key key, Condition condition, @Nullable Value newValue) {
             this(key, condition, newValue, "");
         }
     }
 
-    /** The same, with so much time left. */
     public TransactionRequest withTimeout(long nanos) {
         return new TransactionRequest(id, parts, fencingToken, nanos);
     }

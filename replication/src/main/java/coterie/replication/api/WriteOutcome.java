@@ -8,15 +8,16 @@ import org.jspecify.annotations.Nullable;
 public sealed interface WriteOutcome permits WriteOutcome.Written, WriteOutcome.Rejected, Failure {
 
     /**
-     * W replicas hold it durably.
+     * W replicas have stored the write durably.
      *
-     * @param context for the client's next write: covers what it has seen and what it wrote
-     * @param latestWriteMillis the time of the write where the last write wins, null elsewhere
+     * @param context the context for the client's next write, which covers this write and those
+     *     that the client had seen
+     * @param latestWriteMillis the write's timestamp in a last-write-wins bucket, otherwise null
      */
     record Written(CausalContext context, QuorumReceipt receipt, @Nullable Long latestWriteMillis)
             implements WriteOutcome {
 
-        /** In a bucket that keeps siblings. */
+        /** Creates a result without a timestamp, for a bucket that keeps siblings. */
         public Written(CausalContext context, QuorumReceipt receipt) {
             this(context, receipt, null);
         }

@@ -5,12 +5,15 @@ import coterie.replication.api.FeedOutcome;
 import coterie.storage.ChangeScan;
 import java.util.function.Consumer;
 
-/** Reads the state of a listed key, on whichever shard owns it. */
+/**
+ * Reads the current state of a key that a change index lists. The read runs on the shard that owns
+ * the key.
+ */
 @FunctionalInterface
 public interface EventReader {
     /**
-     * Reads a state that a majority has, and that is at least the row's. Exactly one listener is
-     * called, in a later task of the calling shard.
+     * Reads a state that a majority stores, and that is at least as new as the index row. Exactly
+     * one listener is called, in a later task of the calling shard.
      */
     void read(
             ChangeScan.Entry row,

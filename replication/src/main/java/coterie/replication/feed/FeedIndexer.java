@@ -23,7 +23,7 @@ public final class FeedIndexer {
     private final ShardContext shard;
     private final JobQueue<String, Long> jobs;
 
-    /** The feed id that each bucket's index is known to be finished for. */
+    /** For each bucket, the feed id for which its index is known to be complete. */
     private final Map<String, Long> finishedFeedIds = new TreeMap<>();
 
     private final Set<String> bucketsInProgress = new TreeSet<>();
@@ -33,7 +33,7 @@ public final class FeedIndexer {
         this.jobs = new JobQueue<>(shard.environment(), 1, this::step, this::onStepCompleted);
     }
 
-    /** Compares the indexes with the shard's metadata. */
+    /** Starts building or removing every index that does not match the shard's metadata. */
     public void reconcile() {
         shard.engine().indexedBuckets().forEach(this::reconcile);
         shard.rings()

@@ -37,11 +37,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes one page of a feed, in three stages. It gathers rows from all shards, finds those whose
- * stamp the consumer has already passed on another replica, and reads the keys of the others.
+ * Builds one page of a change feed in three stages. It collects change index rows from all shards,
+ * skips the rows whose version stamp the consumer has already received through another replica, and
+ * reads the keys of the remaining rows.
  *
- * <p>A shard's position moves only over rows that are covered by an event, so a row that cannot be
- * read holds up the rest of its shard. A shard that does not respond keeps its position.
+ * <p>A shard's position advances only over rows that an event covers, so a key that cannot be read
+ * blocks the later rows of its shard. A shard that does not respond keeps its position.
  */
 final class FeedPass extends Operation<FeedOutcome> {
     /** A page takes no more events after this many bytes of values. */
@@ -74,7 +75,7 @@ final class FeedPass extends Operation<FeedOutcome> {
 
     private record KeyAndStamp(Key key, Stamp stamp) {}
 
-    /** A row that covers all rows of one key, and the shards that they are from. */
+    /** A key to read: the merge of all its index rows, and the shards that returned them. */
     private record PendingRead(ChangeScan.Entry row, List<ShardId> shards) {
         PendingRead plus(PendingRead other) {
             Stamp newest = Collections.max(List.of(row.stamp(), other.row.stamp()));
@@ -111,7 +112,7 @@ final class FeedPass extends Operation<FeedOutcome> {
         endWithoutResult();
     }
 
-    /** Whether the finished pass has left no row on a shard that responded. */
+    /** Whether the finished pass consumed all rows of the shards that responded. */
     boolean isAtEnd() {
         return isAtEnd;
     }
@@ -148,7 +149,7 @@ final class FeedPass extends Operation<FeedOutcome> {
 
     private void requestChanges(NodeId member) {
         int totalShards = sources.shardCounts().values().stream().mapToInt(Integer::intValue).sum();
-        // A key usually has three rows, of which one makes an event.
+        // A key usually has a row on each of three replicas, but yields only one event.
         int rowsPerShard =
                 Math.clamp(
                         3L * request.limit() / totalShards,
@@ -187,7 +188,11 @@ final class FeedPass extends Operation<FeedOutcome> {
         }
     }
 
-    /** Asks each key's other replicas. One that has just listed the key has no passed row of it. */
+    /**
+     * Asks each key's other replicas which stamp the consumer has already received from them. A
+     * replica that has just returned the key is skipped, because its only row for the key is not
+     * consumed yet.
+     */
     private void findConsumed() {
         Map<Key, List<ShardId>> shardsByKey = new LinkedHashMap<>();
         pages.forEach((source, page) ->
@@ -230,8 +235,8 @@ final class FeedPass extends Operation<FeedOutcome> {
     }
 
     /**
-     * Takes the shards' rows round-robin, from a random shard on, so that a small limit starves
-     * none.
+     * Takes the shards' rows round-robin, starting at a random shard, so that a small limit starves
+     * no shard.
      */
     private void readKeys() {
         List<Map.Entry<ShardId, ChangeScan.Result>> remainingPages =
@@ -279,7 +284,10 @@ final class FeedPass extends Operation<FeedOutcome> {
         }
     }
 
-    /** The first key is always taken, or large values behind it could keep the cursor in place. */
+    /**
+     * The first key is always included. Otherwise large values of later keys could fill every page,
+     * and the cursor would never advance.
+     */
     private void onKeyRead(FeedOutcome.Event event, boolean isFirstKeyOfPage) {
         if (eventBytes < MAX_BYTES || isFirstKeyOfPage) {
             events.put(event.key(), event);
@@ -338,7 +346,10 @@ final class FeedPass extends Operation<FeedOutcome> {
         }
     }
 
-    /** Moves over a page's rows as far as they are covered, and collects their events. */
+    /**
+     * Advances to the page's first row that is neither consumed nor read, and collects the events
+     * before it.
+     */
     private ChangePosition advance(ChangeScan.Result page, Map<Key, FeedOutcome.Event> delivered) {
         long position = page.from().sequence();
         for (ChangeScan.Entry row : page.entries()) {

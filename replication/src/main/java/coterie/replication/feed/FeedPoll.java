@@ -17,15 +17,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's request for a page of a feed. It repeats passes until one has events or the wait ends.
+ * A client's long poll for a page of a feed. It repeats a {@link FeedPass} until there are events
+ * or the wait time ends.
  */
 public final class FeedPoll extends Operation<FeedOutcome> {
     /**
-     * The longest time between passes, which find the changes of shards that were not waited for.
+     * The maximum time between passes. Polling finds the changes on shards that have no pending
+     * wait request.
      */
     private static final int CAUGHT_UP_POLL_MILLIS = 5_000;
 
-    /** The same while shards are missing or still being indexed. */
+    /** The maximum time between passes while shards are unavailable or still being indexed. */
     private static final int BEHIND_POLL_MILLIS = 500;
 
     private final EventReader reader;
@@ -126,7 +128,7 @@ public final class FeedPoll extends Operation<FeedOutcome> {
                 });
     }
 
-    /** No deadline is armed: the last pass ends the request. */
+    /** Never called, because no deadline timer is started: the last pass ends the request. */
     @Override
     protected void onDeadline() {}
 }

@@ -27,8 +27,8 @@ public final class FeedReplica {
     private final Waiters waiters;
 
     /**
-     * @param partitions those of the shard
-     * @param shardCount the number of shards of the node
+     * @param partitions the shard's partitions
+     * @param shardCount the node's number of shards
      */
     public FeedReplica(
             ShardContext shard,
@@ -70,7 +70,8 @@ public final class FeedReplica {
     }
 
     private void servePage(NodeId from, FeedPeerRequest.Changes request) {
-        // Checked before the scan, which would miss what a repair brings after it.
+        // Checked before the scan, because the scan would miss records that a repair adds
+        // afterwards.
         boolean wasComplete =
                 request.epoch().equals(shard.epoch()) && isComplete(request.scan().filter());
         shard.engine()

@@ -47,7 +47,7 @@ final class FeedSources {
                         shardCounts.put(member, cursor.shardCounts().getOrDefault(member, 1)));
     }
 
-    /** The values of N with whose majorities the bucket's keys may have been written. */
+    /** Every value of N under which the bucket's keys may have been written. */
     static List<Integer> replicationFactors(ShardContext shard, String bucket, boolean isStrong) {
         StrongKeyMetadata strong = shard.rings().metadata().strong();
         BucketProperties properties = shard.rings().bucketProperties(bucket);
@@ -68,7 +68,10 @@ final class FeedSources {
                         .toList();
     }
 
-    /** The number of shards of each member, which the caller corrects. */
+    /**
+     * The assumed number of shards of each member. The caller updates this map from the members'
+     * replies.
+     */
     SortedMap<NodeId, Integer> shardCounts() {
         return shardCounts;
     }

@@ -14,8 +14,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits at all primaries of a key for its stamp to change. A signal follows each stamp that is
- * learnt, so a read after the signal and the next wait leave no gap between them.
+ * Watches all primaries of a key for a change of its version stamp. The listener is called for each
+ * new stamp, and the next wait starts from that stamp, so a caller that reads after each call
+ * misses no change.
  */
 public final class KeyWatch extends Operation<Void> {
     private static final long RETRY_NANOS = 2_000_000_000L;
@@ -47,7 +48,7 @@ public final class KeyWatch extends Operation<Void> {
         onRingChanged();
     }
 
-    /** Repeats each request without a wait, which frees its place at the replica. */
+    /** Resends each request with a wait time of 0, which makes the replica remove its waiter. */
     public void cancel() {
         if (!hasEnded()) {
             endWithoutResult();

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The requests that wait at a shard for a change of a key or a bucket. The storage engine reports
- * changes only while there is one.
+ * changes only while a request is waiting.
  */
 final class Waiters {
     static final int MAX_WAITERS = 65_536;
@@ -30,7 +30,7 @@ final class Waiters {
     /** Identifies a peer's request. */
     record RequestId(NodeId from, long id) {}
 
-    /** One key, or with null all keys of the bucket. */
+    /** One key or, if the key is null, all keys of the bucket. */
     record Topic(String bucket, @Nullable Key key, boolean isStrong) {}
 
     /** One request. It gets at most one reply, and none if its time runs out. */
@@ -54,7 +54,7 @@ final class Waiters {
             this.timer = shard.environment().schedule(nanos, this::remove);
         }
 
-        /** Replies, unless the request knows this stamp. */
+        /** Replies, unless the sender already knows this version stamp. */
         void notifyOfVersion(Stamp stamp) {
             if (!stamp.equals(knownStamp) && remove()) {
                 reply.accept(stamp);
@@ -84,7 +84,8 @@ final class Waiters {
     }
 
     /**
-     * Returns null if too many wait. Otherwise the caller must check for a change that came before.
+     * Registers a waiter, or returns null if there are too many. The caller must then check for a
+     * change that occurred before the registration.
      */
     @Nullable Waiter add(
             RequestId request,

@@ -1,11 +1,12 @@
 /**
- * Change feeds and watches. Each shard lists a bucket's keys in the order of their last change, and
- * a consumer reads these lists on all replicas. An event is a majority read of a listed key.
+ * Change feeds and watches. Each shard has a change index, which lists a bucket's keys in the order
+ * of their last change. A consumer reads the indexes of all replicas, and each listed key is read
+ * from a majority to produce an event.
  *
- * <p>{@link coterie.replication.feed.FeedReplica} serves the lists, {@link
- * coterie.replication.feed.FeedPass} turns them into events, and {@link
- * coterie.replication.feed.FeedPoll} waits for the first one. {@link
- * coterie.replication.feed.KeyWatch} needs no list.
+ * <p>{@link coterie.replication.feed.FeedReplica} serves the indexes, {@link
+ * coterie.replication.feed.FeedPass} turns their rows into events, and {@link
+ * coterie.replication.feed.FeedPoll} waits until there is an event. {@link
+ * coterie.replication.feed.KeyWatch} watches a single key, and needs no index.
  */
 @NullMarked
 package coterie.replication.feed;

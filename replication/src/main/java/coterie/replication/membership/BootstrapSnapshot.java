@@ -14,7 +14,8 @@ public final class BootstrapSnapshot {
     private BootstrapSnapshot() {}
 
     /**
-     * The log's beginning, the same for all founders who were told the same.
+     * The log's first snapshot, which is identical on all initial members with the same
+     * configuration.
      *
      * @param initial the state before the first command
      * @param maxVoters an odd number
@@ -25,7 +26,10 @@ public final class BootstrapSnapshot {
         return Snapshot.initial(Voters.initial(voters(initialMembers, maxVoters)), state);
     }
 
-    /** The largest odd number of them, up to the most; an even one bears no more failures. */
+    /**
+     * Picks the largest odd number of members up to the limit, because an even number tolerates no
+     * additional failure.
+     */
     static List<NodeId> voters(List<NodeId> initialMembers, int maxVoters) {
         int count = Math.min(maxVoters, initialMembers.size());
         return initialMembers.subList(0, count % 2 == 0 ? count - 1 : count);

@@ -8,10 +8,12 @@ import coterie.storage.version.Value;
 /**
  * The problems of a node's clocks, for operators.
  *
- * @param missing whether it has had no cluster time since it started
+ * @param missing whether the node has had no cluster time since it started
  * @param stale whether its cluster time has not been renewed for several lease terms
- * @param stepSeconds how far most wall clocks have stepped without being followed yet, or 0
- * @param offsetSeconds how far its wall clock is from most others, or 0 if that is little
+ * @param stepSeconds the size of a jump in most members' wall clocks that cluster time has not
+ *     followed yet, or 0
+ * @param offsetSeconds how far the node's wall clock is from the majority's, or 0 if the offset is
+ *     small
  */
 public record ClockStatus(boolean missing, boolean stale, long stepSeconds, long offsetSeconds) {
 

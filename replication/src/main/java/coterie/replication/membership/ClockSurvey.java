@@ -22,7 +22,7 @@ final class ClockSurvey {
 
     private final Map<NodeId, Reading> clocks = new TreeMap<>();
 
-    /** A member has reported its wall clock, or {@link Value#NO_TIME}. */
+    /** Records a member's wall clock. {@link Value#NO_TIME} removes its reading. */
     void recordClock(NodeId member, long wallMillis, long nowNanos) {
         if (wallMillis == Value.NO_TIME) {
             clocks.remove(member);
@@ -31,7 +31,10 @@ final class ClockSurvey {
         }
     }
 
-    /** The median of the majority that agrees best, or {@link Value#NO_TIME} if none agrees. */
+    /**
+     * The median of the majority whose clocks are closest together, or {@link Value#NO_TIME} if no
+     * majority agrees.
+     */
     long clusterMillis(SortedMap<NodeId, MemberState> members, long maxAgeNanos, long nowNanos) {
         clocks.keySet().retainAll(members.keySet());
         clocks.values().removeIf(clock -> nowNanos - clock.atNanos() > maxAgeNanos);
@@ -57,9 +60,9 @@ final class ClockSurvey {
     }
 
     /**
-     * Standbys, joining and removed members may be absent for long, so they never enlarge the
-     * majority. One of them breaks the tie among an even number, so that two nodes and a standby
-     * survive a failure.
+     * The members whose clocks count. Standbys, joining and removed members may be down for a long
+     * time, so they never enlarge the required majority. One of them is added as a tie-breaker if
+     * the count is even, so that two nodes and a standby survive a failure.
      */
     private List<NodeId> eligibleMembers(SortedMap<NodeId, MemberState> members) {
         List<NodeId> eligible = new ArrayList<>();

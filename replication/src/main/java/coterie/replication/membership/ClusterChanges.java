@@ -10,20 +10,21 @@ import java.util.function.Consumer;
 public interface ClusterChanges {
 
     /**
-     * Has a command agreed on.
+     * Proposes a command to the metadata log.
      *
      * @param timeoutNanos how long to try
-     * @param listener hears once how it ended, on the mailbox of a shard
+     * @param listener receives the result once, on a shard's mailbox
      */
     void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener);
 
-    /** Who agrees, as far as this node knows. */
+    /** The log's leader and voters, as far as this node knows. */
     MetadataLogView metadataLog();
 
     /**
      * Whether the cluster has the version, or could be upgraded to it now.
      *
-     * @param deadMembers members that the command gives up
+     * @param deadMembers members that the command removes as dead, and that need not support the
+     *     version
      */
     default boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
         return true;

@@ -14,16 +14,16 @@ import org.jspecify.annotations.Nullable;
 /** One node's view of the cluster's metadata and of its members' reachability. Thread-safe. */
 public interface ClusterView {
 
-    /** The node that looks. */
+    /** This node's id. */
     NodeId self();
 
-    /** What the cluster agreed on, as far as it knows. */
+    /** The latest cluster metadata that this node knows. */
     ClusterMetadata metadata();
 
-    /** The rings that its requests go by. */
+    /** The rings that this node's requests use. */
     Topology topology();
 
-    /** The ring that its reads go by. */
+    /** The ring that this node's reads use. */
     default Ring ring() {
         return topology().readRing();
     }
@@ -38,29 +38,23 @@ public interface ClusterView {
         return count;
     }
 
-    /**
-     * Whether it holds the member for alive, by its own experience. A node is always reachable to
-     * itself.
-     */
+    /** Whether this node considers the member reachable. A node can always reach itself. */
     boolean isReachable(NodeId member);
 
-    /**
-     * The epoch of the newest ring that any member was heard to go by, at least this node's own.
-     */
+    /** The highest ring epoch that any member has reported, and at least this node's own. */
     Epoch highestKnownEpoch();
 
     /**
-     * How far all members are together with the change of the ring in progress, as the one that
-     * leads told last: what is left to fetch, to hand over and to drop, the keys and bytes done,
-     * and what runs now, {@link
-     * coterie.replication.transport.message.LeaseGrant#MAX_LISTED_TRANSFERS} transfers at most.
-     * Null if it has told nothing yet; it may have told it of an earlier epoch.
+     * The cluster-wide progress of the current ring change, as last reported by the leader: the
+     * remaining fetches, handovers and drops, the transferred keys and bytes, and up to {@link
+     * coterie.replication.transport.message.LeaseGrant#MAX_LISTED_TRANSFERS} running transfers. The
+     * report may be from an earlier epoch. Null before the first report.
      */
     default @Nullable TransferStatus ringChangeProgress() {
         return null;
     }
 
-    /** For how long this node has not reached the member, about; 0 if it does. */
+    /** Approximately how long the member has been unreachable, or 0 if it is reachable. */
     default long unreachableNanos(NodeId member) {
         return 0;
     }
@@ -70,12 +64,12 @@ public interface ClusterView {
         return List.of();
     }
 
-    /** Stops waiting for the {@link #membersAwaitedForRollbackCheck}, on an operator's word. */
+    /** Stops waiting for the {@link #membersAwaitedForRollbackCheck}, at an operator's request. */
     default void trustCopiedDirectory() {}
 
     /**
-     * The cluster time from which a time to live counts, or {@link Value#NO_TIME} if this node may
-     * not write an expiry yet. It then requests the time.
+     * The cluster time from which a time to live counts. If this node may not write an expiry yet,
+     * it requests the time and returns {@link Value#NO_TIME}.
      */
     default long clusterMillis() {
         return Value.NO_TIME;

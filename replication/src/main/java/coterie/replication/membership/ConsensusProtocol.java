@@ -10,7 +10,7 @@ import coterie.ring.NodeId;
 
 /** The consensus protocol behind the metadata log, and the encoding of its durable state. */
 public interface ConsensusProtocol {
-    /** That of every node outside the simulator. */
+    /** The production protocol. Only the simulator uses others. */
     ConsensusProtocol PAXOS =
             new ConsensusProtocol() {
                 @Override
@@ -29,7 +29,7 @@ public interface ConsensusProtocol {
                 }
             };
 
-    /** A node's part, as it goes on from what its disk holds. */
+    /** Opens a node's replica of the log from its stored state. */
     ReplicatedLog open(
             NodeId self, LogState storedState, StateMachine machine, Environment environment);
 

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Registers this node's disk id in the cluster metadata. A node that lost its disk has lost its
- * promises, so it must make no new ones until the log has recorded the new disk and begun a new
- * epoch.
+ * Paxos promises, so it must make no new ones until the log has recorded the new disk and begun a
+ * new epoch.
  *
  * <p>The replication factor of strong keys is committed as soon as all members support it. Disks
  * are registered only after a client has requested a strong key, so a cluster without strong keys
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DiskRegistration implements DiskRegistry {
 
-    /** How long one attempt lasts. */
+    /** The timeout of one proposal. */
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
     private static final long POLL_NANOS = 250_000_000L;
@@ -39,11 +39,10 @@ public final class DiskRegistration implements DiskRegistry {
     private int attempts;
 
     /**
-     * Before the agreement's start.
+     * Must be called before the metadata log starts.
      *
-     * @param replicaCount that strong keys are to have, by this node's settings
-     * @param allSupportStrongKeys whether every member is known to run a program that has strong
-     *     keys
+     * @param replicaCount the number of replicas of strong keys in this node's settings
+     * @param allSupportStrongKeys whether every member is known to run a version with strong keys
      */
     public DiskRegistration(
             NodeId self,
@@ -74,7 +73,7 @@ public final class DiskRegistration implements DiskRegistry {
         return isSupported;
     }
 
-    /** Whether the log has the very disk that this node has. */
+    /** Whether the metadata has this node's current disk id. */
     boolean isRegistered() {
         Long localId = diskId;
         ClusterMetadata state = metadataLog.state();
@@ -87,7 +86,7 @@ public final class DiskRegistration implements DiskRegistry {
         return state != null && state.strong().hasReplicaCount();
     }
 
-    /** The log does not tell when the last member was upgraded, so the node keeps looking. */
+    /** Polls, because no log entry announces that the last member was upgraded. */
     private void pollUntilReplicaCountIsSet() {
         proposeIfNeeded();
         if (!isReplicaCountSet()) {
@@ -95,7 +94,7 @@ public final class DiskRegistration implements DiskRegistry {
         }
     }
 
-    /** The log is applying a command now, so the next one is proposed in a turn of its own. */
+    /** The log is still applying a command, so the next command is proposed in a separate task. */
     private void onMetadataChanged() {
         if (nextCommand() != null) {
             environment.schedule(0, this::proposeIfNeeded);
@@ -127,7 +126,10 @@ public final class DiskRegistration implements DiskRegistry {
         }
     }
 
-    /** The pause grows, so that two nodes of one name do not end epoch after epoch. */
+    /**
+     * Backs off, so that two nodes with the same id do not keep starting new epochs by registering
+     * their disks alternately.
+     */
     private void scheduleRetry() {
         environment.schedule(
                 RETRY_BACKOFF.jitteredDelayNanos(attempts++, environment.random()),

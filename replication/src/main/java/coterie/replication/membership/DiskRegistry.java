@@ -8,16 +8,16 @@ package coterie.replication.membership;
 public interface DiskRegistry {
 
     /**
-     * This node has this disk from now on.
+     * Reports this node's current disk id.
      *
-     * @param id drawn at random when the disk was empty, or found to be an older copy
+     * @param id chosen at random when the disk was empty, or was detected to be an outdated copy
      */
     void onDiskId(long id);
 
     /**
-     * A client has asked for a strong key, and the cluster has none yet.
+     * Called when a client requests a strong key and the cluster does not use strong keys yet.
      *
-     * @return false where some member may run a program without them
+     * @return false if some member may run a version without strong keys
      */
     default boolean requestStrongKeys() {
         return true;

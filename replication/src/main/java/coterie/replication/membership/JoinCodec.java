@@ -22,10 +22,10 @@ import coterie.storage.binary.Output;
  */
 public final class JoinCodec {
 
-    /** The version of the layouts. Another one is not understood. */
+    /** The encoding's version. Any other version is rejected. */
     static final int FORMAT = 1;
 
-    /** The most characters of a rejection's words. */
+    /** The length at which a rejection's explanation is truncated. */
     static final int MAX_DETAIL_LENGTH = 1_000;
 
     private static final int JOINED = 1;
@@ -33,13 +33,12 @@ public final class JoinCodec {
 
     private JoinCodec() {}
 
-    /** What this program can read. */
+    /** The formats that this build can read. */
     public static JoinRequest.Formats formats() {
         return new JoinRequest.Formats(
                 MetadataCodec.STATE_FORMAT, MetadataCodec.COMMAND_FORMAT, PaxosCodec.FORMAT);
     }
 
-    /** The bytes of a request. */
     public static byte[] encode(JoinRequest request) {
         Output out = new Output();
         out.u8(FORMAT);
@@ -61,9 +60,7 @@ public final class JoinCodec {
     }
 
     /**
-     * The request of these bytes.
-     *
-     * @throws MalformedException where they are none, or of another version
+     * @throws MalformedException if the bytes are not a valid request of this format version
      */
     public static JoinRequest decodeRequest(byte[] bytes) throws MalformedException {
         Input in = new Input(bytes);
@@ -90,7 +87,6 @@ public final class JoinCodec {
         }
     }
 
-    /** The bytes of an answer. */
     public static byte[] encode(JoinResponse response) {
         Output out = new Output();
         out.u8(FORMAT);
@@ -111,9 +107,9 @@ public final class JoinCodec {
     }
 
     /**
-     * The answer of these bytes. The state that it brings is not looked at.
+     * Decodes a response, without validating the metadata in its snapshot.
      *
-     * @throws MalformedException where they are none, or of another version
+     * @throws MalformedException if the bytes are not a valid response of this format version
      */
     public static JoinResponse decodeResponse(byte[] bytes) throws MalformedException {
         Input in = new Input(bytes);
@@ -122,7 +118,7 @@ public final class JoinCodec {
         return switch (kind) {
             case JOINED -> decodeJoined(in);
             case REJECTED -> new Rejected(Reason.of(in.u8()), in.text());
-            default -> throw new MalformedException("answer " + kind + " is unknown");
+            default -> throw new MalformedException("unknown join response kind " + kind);
         };
     }
 
@@ -135,7 +131,7 @@ public final class JoinCodec {
         }
         Snapshot log = PaxosCodec.decode(in).snapshot();
         if (log == null) {
-            throw new MalformedException("an answer without the cluster's log");
+            throw new MalformedException("the join response has no metadata log snapshot");
         }
         return new Joined(cluster, log);
     }

@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Handles join requests on an existing member, by adding the new node through the metadata log.
  *
- * <p>Only the node's own claims about itself are known. A node that is already a member with the
- * same id and address gets the same response as a new one: it may have crashed between the commit
+ * <p>A joining node is identified only by the id and address in its request. If these match an
+ * existing member, it gets the same response as a new node: it may have crashed between the commit
  * and the response, or lost its disk. A join request can therefore be repeated, to any member.
  *
  * <p>Thread-safe.
  */
 public final class JoinHandler {
 
-    /** How long a member tries to have it agreed on. */
+    /** The timeout for committing a join to the metadata log. */
     public static final long TIMEOUT_NANOS = 15_000_000_000L;
 
     private final ClusterId cluster;
@@ -42,17 +42,13 @@ public final class JoinHandler {
     public interface SnapshotSource {
 
         /**
-         * Tells it.
-         *
-         * @param listener hears of it, on the mailbox of a shard
+         * @param listener receives the current snapshot, on a shard's mailbox
          */
         void readSnapshot(Consumer<Snapshot> listener);
     }
 
     /**
-     * @param cluster the one of which this node is a member
-     * @param view how this node sees it
-     * @param changes by which this node changes it
+     * @param cluster the id of this node's cluster
      */
     public JoinHandler(
             ClusterId cluster,
@@ -66,10 +62,10 @@ public final class JoinHandler {
     }
 
     /**
-     * Somebody asks something.
+     * Handles an encoded join request.
      *
-     * @param requestBytes the bytes of a {@link JoinRequest}, or any others
-     * @param onResponse takes the answer, once, now or later
+     * @param requestBytes unvalidated bytes that should hold a {@link JoinRequest}
+     * @param onResponse called once, either immediately or later
      */
     public void handle(byte[] requestBytes, Consumer<JoinResponse> onResponse) {
         JoinRequest request;
@@ -98,7 +94,7 @@ public final class JoinHandler {
         }
     }
 
-    /** A member that this node cannot reach is given up: whoever replaces it waits for nothing. */
+    /** An unreachable member is treated as dead, so that its replacement does not wait for it. */
     private RingChange ringChangeFor(JoinRequest request) {
         NodeId replaced = request.replaces();
         return replaced == null
@@ -124,7 +120,9 @@ public final class JoinHandler {
         }
     }
 
-    /** What stood in the way stands in the state that is agreed on now. */
+    /**
+     * Validates the request again, because the current metadata shows why the command was rejected.
+     */
     private void onRejected(
             JoinRequest request,
             RingChangeResult.Rejected cause,
@@ -140,7 +138,9 @@ public final class JoinHandler {
         }
     }
 
-    /** Why the node cannot be a member by what is agreed on, or null where it can be, or is one. */
+    /**
+     * Returns the reason why the node cannot join, or null if it can join or is already a member.
+     */
     private @Nullable Rejected validate(JoinRequest request, ClusterMetadata metadata) {
         NodeId id = request.member().id();
         if (!metadata.membership().states().containsKey(view.self())) {
@@ -224,7 +224,7 @@ public final class JoinHandler {
                         "another ring change is in progress: " + change.change());
     }
 
-    /** Tells it all that is agreed on, unless it has been undone meanwhile. */
+    /** Sends the log's snapshot to the new member, unless its join has been cancelled meanwhile. */
     private void respondWithSnapshot(JoinRequest request, Consumer<JoinResponse> onResponse) {
         snapshotSource.readSnapshot(snapshot -> {
             NodeId id = request.member().id();
@@ -243,7 +243,7 @@ public final class JoinHandler {
             byte[] state = snapshot.state().toArray();
             return MetadataCodec.decodeState(state).membership().states().containsKey(id);
         } catch (MalformedException e) {
-            throw new IllegalStateException("a state that this node made itself", e);
+            throw new IllegalStateException("cannot decode this node's own metadata snapshot", e);
         }
     }
 }

@@ -27,7 +27,7 @@ public record JoinRequest(
         Formats formats,
         int newestMetadataFormat) {
 
-    /** Of a node that runs this program. */
+    /** Creates the request of a node that runs this build. */
     public JoinRequest(
             Member member,
             MemberAddress address,
@@ -40,13 +40,13 @@ public record JoinRequest(
     /**
      * The format versions that all members must be able to read.
      *
-     * @param state of the cluster metadata
-     * @param command of a command
-     * @param log of a metadata log message
+     * @param state the format of the cluster metadata
+     * @param command the format of commands
+     * @param log the format of metadata log messages
      */
     public record Formats(int state, int command, int log) {
 
-        /** In words for an operator. */
+        /** A description for operators. */
         @Override
         public String toString() {
             return String.format(
@@ -58,7 +58,6 @@ public record JoinRequest(
         }
     }
 
-    /** Whether whoever asks is going to be found where a member is found. */
     boolean hasSamePeerAddress(MemberAddress other) {
         return address.peer().equals(other.peer());
     }

@@ -25,23 +25,23 @@ public sealed interface JoinResponse {
     enum Reason {
         /** A reason that this version does not know. */
         OTHER(0),
-        /** The request makes no sense. */
+        /** The request could not be decoded. */
         MALFORMED(1),
-        /** Members of this cluster speak or store in other formats. */
+        /** The cluster uses incompatible message or storage formats. */
         OTHER_FORMAT(2),
-        /** The data directory of whoever asks belongs to another cluster. */
+        /** The joining node's data directory belongs to another cluster. */
         OTHER_CLUSTER(3),
-        /** A member has that id, at another address. */
+        /** A member at another address has the same id. */
         ID_IN_USE(4),
-        /** A member had that id before; it is never given again. */
+        /** A former member had the same id, and ids are never reused. */
         ID_USED_BEFORE(5),
-        /** A member is found at that address. */
+        /** Another member has the same address. */
         ADDRESS_IN_USE(6),
-        /** Another change of the ring is in progress; it can be asked again after that. */
+        /** Another ring change is in progress. The request can be retried afterwards. */
         CHANGE_IN_PROGRESS(7),
-        /** No majority of the voters has agreed in time; the same request can be asked again. */
+        /** A majority of the voters did not commit the join in time. The request can be retried. */
         NOT_COMMITTED(8),
-        /** The cluster does not grant it, as the member to be replaced is none. */
+        /** The ring change is invalid, for example because the node to replace is not a member. */
         REJECTED(9);
 
         private final int code;
@@ -63,7 +63,7 @@ public sealed interface JoinResponse {
             return OTHER;
         }
 
-        /** Whether the same request may be answered otherwise soon. */
+        /** Whether the same request may succeed soon. */
         public boolean isRetryable() {
             return this == CHANGE_IN_PROGRESS || this == NOT_COMMITTED;
         }

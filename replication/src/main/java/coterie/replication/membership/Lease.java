@@ -17,9 +17,9 @@ public final class Lease {
     private volatile long endNanos;
 
     /**
-     * One that has not been given yet.
+     * Creates a lease that has not been granted yet.
      *
-     * @param nowNanos by this node's clock
+     * @param nowNanos the time on this node's clock
      */
     public Lease(LeaseTerm term, long nowNanos) {
         this.term = term;
@@ -28,10 +28,10 @@ public final class Lease {
     }
 
     /**
-     * It was given.
+     * Extends the lease.
      *
-     * @param requestedAtNanos when this node asked for it: it lasts from then, however late the
-     *     answer
+     * @param requestedAtNanos when this node sent its request. The lease counts from that time,
+     *     however late the reply arrives
      */
     void onGranted(long requestedAtNanos) {
         long newEndNanos = requestedAtNanos + term.holderValidityNanos();
@@ -49,7 +49,6 @@ public final class Lease {
         }
     }
 
-    /** Whether it has not run out. */
     public boolean isValid(long nowNanos) {
         return endNanos - nowNanos > 0;
     }

@@ -46,7 +46,10 @@ final class LeaseGrantor {
         this.leaseTable = new LeaseTable(leaseTerm, nowNanos);
     }
 
-    /** A member reports. One request of each waits, and the newest of those that come meanwhile. */
+    /**
+     * Holds a member's report until leadership is confirmed. Only the member's oldest and newest
+     * unanswered reports are kept.
+     */
     void onReport(NodeId member, RingReport report, long nowNanos) {
         steadyClocks.recordClock(member, report.steadyMillis(), nowNanos);
         wallClocks.recordClock(member, report.wallMillis(), nowNanos);
@@ -57,11 +60,12 @@ final class LeaseGrantor {
     }
 
     /**
-     * This node leads, and goes by all that was chosen before the notice's time.
+     * Called when this node is confirmed as the leader, and has applied everything chosen before
+     * the confirmation's time.
      *
-     * @param membership what it goes by
-     * @param epochAdoptedAtNanos since when it goes by its epoch
-     * @return what is to be sent
+     * @param membership the current membership
+     * @param epochAdoptedAtNanos when this node adopted the membership's epoch
+     * @return the replies to send
      */
     List<OutgoingGrant> onLeadershipConfirmed(
             LogNotification.LeadershipConfirmed confirmation,
@@ -130,7 +134,7 @@ final class LeaseGrantor {
         return confirmedReports;
     }
 
-    /** Noted before it is given. */
+    /** A lease must be recorded before it is granted. */
     private void recordReport(NodeId member, PendingReport request, Epoch epoch) {
         transfers.put(member, request.report().transfers());
         if (hasReachedEpoch(request, epoch)) {
@@ -143,11 +147,12 @@ final class LeaseGrantor {
     }
 
     /**
-     * Whether everybody has come to the newest epoch, or has surely no lease any more.
+     * Whether every member has reached the newest epoch, or its lease has certainly expired.
      *
-     * <p>Judged as of the time until which this node is known to have led, and for an epoch that it
-     * knew then: a later leader may have given leases since, but none to a member that is behind
-     * that epoch. And not before a whole term of leading: whom others gave leases is not known.
+     * <p>This is evaluated at the last time at which this node was certainly the leader, and only
+     * for an epoch that it knew then. A later leader may have granted leases since, but not to a
+     * member that is behind that epoch. The result is false until this node has led for a full
+     * lease term, because the leases of earlier leaders are unknown.
      */
     boolean canAdvanceRing(Membership membership, long confirmedAtNanos, long epochAdoptedAtNanos) {
         return confirmedAtNanos - epochAdoptedAtNanos >= 0
@@ -156,12 +161,12 @@ final class LeaseGrantor {
                         membership.states().keySet(), membership.epoch(), confirmedAtNanos);
     }
 
-    /** How far each member is, as it has told last. */
+    /** Each member's last reported transfer progress. */
     SortedMap<NodeId, TransferStatus> transfers() {
         return transfers;
     }
 
-    /** Whoever has not told yet at this epoch counts as having made nothing. */
+    /** A member that has not reported in this epoch counts as having fetched nothing. */
     private TransferStatus totalProgress(Membership membership) {
         Epoch epoch = membership.epoch();
         SortedMap<NodeId, Integer> unreported =

@@ -20,16 +20,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeaseRenewal {
 
-    /** How long it is silent at least. */
+    /** The minimum interval between reports. */
     static final long MIN_REPORT_INTERVAL_NANOS = 100_000_000L;
 
-    /** How long it is silent at most while the ring changes. */
+    /** The maximum interval between reports during a ring change. */
     static final long RING_CHANGE_INTERVAL_NANOS = 1_000_000_000L;
 
-    /** The most requests of which the answers are awaited; older ones are given up. */
+    /** Beyond this number of unanswered requests, the oldest is dropped. */
     static final int MAX_PENDING_REQUESTS = 16;
 
-    /** The time in a slower response may be too far behind to replace a known one. */
+    /**
+     * If a reply takes longer than this, its cluster time may be too stale to replace the time that
+     * the node already has.
+     */
     static final long MAX_TIMELY_REPLY_NANOS = 2_000_000_000L;
 
     private final LeaseTerm term;
@@ -41,7 +44,10 @@ final class LeaseRenewal {
     /** A report that was sent, with its recipient and time. */
     private record SentReport(NodeId leader, TransferStatus transfers, long atNanos) {
 
-        /** Whether the leader may wait for what is so now. */
+        /**
+         * Whether the leader has changed since this report, or there is progress that it may be
+         * waiting for.
+         */
         boolean isOutdated(NodeId currentLeader, TransferStatus currentTransfers) {
             return !currentLeader.equals(leader)
                     || !currentTransfers.epoch().equals(transfers.epoch())
@@ -58,10 +64,9 @@ final class LeaseRenewal {
     }
 
     /**
-     * What is to be sent to the one that leads now, or null if it is not time.
+     * Returns the report to send to the leader now, or null if none is due.
      *
-     * @param transfers how far this member is
-     * @param isRingChanging whether the ring changes
+     * @param transfers this member's transfer progress
      */
     @Nullable RingReport reportIfDue(
             NodeId leader, TransferStatus transfers, boolean isRingChanging, long nowNanos) {
@@ -93,30 +98,33 @@ final class LeaseRenewal {
                         && previous.isOutdated(leader, transfers));
     }
 
-    /** Requests that were made under the old term no longer count. */
+    /** Discards the requests that were sent under the previous lease duration. */
     void onTermChanged() {
         sentNanosByRequest.clear();
         lastReport = null;
         lease.onTermChanged();
     }
 
-    /** Makes the next report due after the shortest pause. */
+    /** Makes the next report due now, provided that the minimum interval has passed. */
     void requestEarlyReport(long nowNanos) {
         if (lastReport != null && nowNanos - lastReport.atNanos() >= MIN_REPORT_INTERVAL_NANOS) {
             lastReport = null;
         }
     }
 
-    /** Whether the response has come promptly. To be called before {@link #acceptReply}. */
+    /**
+     * Whether the reply arrived soon enough for its cluster time to be used. Call this before
+     * {@link #acceptReply}.
+     */
     boolean isTimely(LeaseGrant grant, long nowNanos) {
         Long sentAtNanos = sentNanosByRequest.get(grant.reportNumber());
         return sentAtNanos != null && nowNanos - sentAtNanos <= MAX_TIMELY_REPLY_NANOS;
     }
 
     /**
-     * An answer has come.
+     * Extends the lease if the reply grants it.
      *
-     * @return whether it is one, to a request of this life of the node
+     * @return whether the reply matches a pending request of this process
      */
     boolean acceptReply(LeaseGrant grant) {
         Long sentAtNanos = sentNanosByRequest.remove(grant.reportNumber());

@@ -30,7 +30,7 @@ final class LeaseTable {
     private record Entry(long requestedAtNanos, Epoch reachedEpoch) {}
 
     /**
-     * @param leaderSinceNanos when a majority followed this one, or later
+     * @param leaderSinceNanos a time at or after this node's election by a majority
      */
     LeaseTable(LeaseTerm term, long leaderSinceNanos) {
         this.term = term;
@@ -38,15 +38,16 @@ final class LeaseTable {
     }
 
     /**
-     * A member asks for a lease. To be noted before it is given.
+     * Records a lease request. Must be called before the lease is granted.
      *
-     * @param reachedEpoch the epoch that it has come to, with no request of an older one in flight
+     * @param reachedEpoch the epoch that the member has adopted, with no request of an older epoch
+     *     in flight
      */
     void recordRequest(NodeId member, Epoch reachedEpoch, long nowNanos) {
         entries.put(member, new Entry(nowNanos, reachedEpoch));
     }
 
-    /** Forgets all but these, and those whose leases may not have run out. */
+    /** Removes the entries of former members whose leases have certainly expired. */
     void removeExpiredNonMembers(Collection<NodeId> members, long nowNanos) {
         entries.entrySet()
                 .removeIf(entry ->
@@ -55,22 +56,22 @@ final class LeaseTable {
     }
 
     /**
-     * Whether all that others have given has surely run out. Until then nothing may be concluded
-     * from nobody being known to have a lease: somebody may who is no member any more.
+     * Whether all leases from earlier leaders have certainly expired. Until then the table is
+     * incomplete, because even a former member may hold a lease.
      */
     boolean haveEarlierLeasesExpired(long nowNanos) {
         return hasCertainlyExpired(null, nowNanos);
     }
 
     /**
-     * Whether everybody has come to the epoch, or its lease has surely run out: the members, and
-     * whoever was one when it was given a lease.
+     * Whether every node has reached the epoch, or its lease has certainly expired. This includes
+     * former members that were granted a lease.
      */
     boolean canAdvanceRing(Collection<NodeId> members, Epoch epoch, long nowNanos) {
         return blockingNodes(members, epoch, nowNanos).isEmpty();
     }
 
-    /** Those for which {@link #canAdvanceRing} waits, in their order. */
+    /** The nodes that keep {@link #canAdvance} false, sorted by id. */
     List<NodeId> blockingNodes(Collection<NodeId> members, Epoch epoch, long nowNanos) {
         List<NodeId> waiting = new ArrayList<>();
         SortedSet<NodeId> nodes = new TreeSet<>(members);

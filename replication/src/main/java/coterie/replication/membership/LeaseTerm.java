@@ -15,22 +15,24 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaseTerm {
 
-    /** Of so many parts of time a clock may gain or lose one. */
+    /** A clock may run up to 1% fast or slow. */
     static final long DRIFT_DIVISOR = 100;
 
     private final long configuredNanos;
     private LeaseMetadata lease;
 
     /**
-     * @param configuredNanos this node's setting, by a clock that is right
-     * @throws IllegalArgumentException if no lease can have this length
+     * @param configuredNanos the lease duration in this node's settings
+     * @throws IllegalArgumentException if the duration is out of range
      */
     public LeaseTerm(long configuredNanos) {
         this.configuredNanos = configuredNanos;
         this.lease = new LeaseMetadata(configuredNanos, configuredNanos);
     }
 
-    /** Follows the cluster, and returns whether the length of this node's leases has changed. */
+    /**
+     * Takes the lease duration from the metadata, and returns whether it has changed for this node.
+     */
     boolean adopt(@Nullable ClusterMetadata state) {
         long previousNanos = nanos();
         long defaultNanos = LeaseMetadata.DEFAULT.durationNanos();
@@ -44,8 +46,8 @@ public final class LeaseTerm {
     }
 
     /**
-     * What a leader with this setting proposes, or null. The first such command also raises the
-     * version to {@link ClusterVersion#V0_3}.
+     * The command with which a leader records its configured duration in the metadata, or null if
+     * none is due. The first such command also raises the version to {@link ClusterVersion#V0_3}.
      *
      * @param isEpochAdopted whether every member has adopted the epoch, or holds no lease
      */
@@ -60,29 +62,29 @@ public final class LeaseTerm {
                 : null;
     }
 
-    /** How long a lease lasts by a clock that is right. */
+    /** The nominal duration of a lease, without allowing for drift. */
     long nanos() {
         return lease.durationNanos();
     }
 
     /**
-     * How long whoever has the lease may count on it, by its own clock since it asked. A clock that
-     * loses one part in a hundred shows this much after no more than the whole time.
+     * How long the holder may rely on a lease, measured on its own clock from when it sent the
+     * request. Even on a clock that is 1% slow, this does not exceed the nominal duration.
      */
     long holderValidityNanos() {
         return nanos() - nanos() / DRIFT_DIVISOR;
     }
 
     /**
-     * After how long the one that gave it may be sure that it has run out, by its own clock since
-     * it was asked. A clock that gains one part in a hundred shows this much after no less than the
-     * whole time.
+     * How long the leader waits until a lease has certainly expired, measured on its own clock from
+     * when it received the request. Even on a clock that is 1% fast, this is at least the nominal
+     * duration.
      */
     long grantorExpiryNanos() {
         return lease.leaderWaitNanos() + lease.leaderWaitNanos() / DRIFT_DIVISOR + 1;
     }
 
-    /** How often to renew: so often that two renewals may be lost. */
+    /** The renewal interval: a third of the duration, to tolerate lost renewals. */
     long renewalNanos() {
         return nanos() / 3;
     }

@@ -42,18 +42,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MetadataLog {
 
-    /** A proposal is given up so many ticks after the log should have told how it ended. */
+    /** A proposal is abandoned this many ticks after the log should have reported its outcome. */
     private static final int GRACE_TICKS = 4;
 
-    /** Of so many ticks a log that is at rest gets one. */
+    /** An idle log is ticked only once in this many tick intervals. */
     private static final int IDLE_TICKS = 5;
 
-    /** A leader that nobody has confirmed for so many ticks has missed a heartbeat's answer. */
+    /** A leader that has not been confirmed for this many ticks has missed a heartbeat reply. */
     private static final int MISSED_HEARTBEAT_TICKS = 20;
 
     /**
-     * The most inputs of which the consequences wait for the disk. Beyond them time stands still
-     * for the protocol, messages are lost, as they may be, and proposals are rejected.
+     * The maximum number of inputs whose effects wait for the disk. Beyond it, ticks are skipped,
+     * messages are dropped (which the protocol tolerates), and proposals are rejected.
      */
     static final int MAX_AWAITING_DISK = 1_024;
 
@@ -80,9 +80,9 @@ public final class MetadataLog {
     private record PendingProposal(Consumer<ProposalResult> listener, Environment.Timer deadline) {}
 
     /**
-     * @param self this node
-     * @param storedState what the store holds
-     * @param store where it is to be kept
+     * Creates a log that uses Paxos.
+     *
+     * @param storedState the state that was loaded from {@code store}
      */
     public MetadataLog(
             NodeId self,
@@ -93,7 +93,7 @@ public final class MetadataLog {
         this(ConsensusProtocol.PAXOS, self, storedState, store, environment, listener);
     }
 
-    /** The same over any protocol. */
+    /** Creates a log that uses the given protocol. */
     public MetadataLog(
             ConsensusProtocol protocol,
             NodeId self,
@@ -118,27 +118,27 @@ public final class MetadataLog {
                         this::tick);
     }
 
-    /** Has the follower hear of every state that is agreed on from now on; before the start. */
+    /** Registers a listener for newly committed metadata. Call this before {@link #start}. */
     public void addMetadataListener(Consumer<ClusterMetadata> metadataListener) {
         metadataListeners.add(metadataListener);
     }
 
     /**
-     * Has the listener hear, as long as this node leads, that a majority of the voters has
-     * confirmed that it does; before the start. By then this node goes by all that was chosen
-     * before the time that the notice names.
+     * Registers a listener that is called whenever a majority of the voters confirms this node's
+     * leadership. By then this node has applied everything chosen before the confirmation's time.
+     * Call this before {@link #start}.
      */
     void addLeadershipListener(Consumer<LogNotification.LeadershipConfirmed> listener) {
         leadershipListeners.add(listener);
     }
 
-    /** Begins to take part. */
     public void start() {
         ticker.tick();
     }
 
     /**
-     * A leader whose heartbeat went unanswered has few tries left, and must not be late for one.
+     * A leader with an unanswered heartbeat is not idle: it has few retries left, and must send
+     * them on time.
      */
     private boolean isIdle(NodeId self) {
         long nowNanos = environment.nanos();
@@ -157,7 +157,7 @@ public final class MetadataLog {
         view = new MetadataLogView(leader, log.voters().nodes());
     }
 
-    /** A peer, or this node itself, says something about the log. */
+    /** Handles a log message from a peer or from this node itself. */
     public void onMessage(NodeId from, LogMessage message) {
         Snapshot snapshot = message.snapshot();
         boolean isValid = snapshot == null || isValidMetadata(snapshot.state());
@@ -170,7 +170,7 @@ public final class MetadataLog {
         return awaitingDisk.size() < MAX_AWAITING_DISK;
     }
 
-    /** How many inputs have consequences that wait for the disk. */
+    /** The number of inputs whose effects wait for the disk. */
     int awaitingDiskCount() {
         return awaitingDisk.size();
     }
@@ -186,7 +186,7 @@ public final class MetadataLog {
     }
 
     /**
-     * The directory is older than what this node has done: see {@link
+     * Called when the data directory turns out to be an outdated copy; see {@link
      * ReplicatedLog#onRollbackDetected}.
      */
     public void onRollbackDetected() {
@@ -194,10 +194,10 @@ public final class MetadataLog {
     }
 
     /**
-     * Has a command agreed on.
+     * Proposes a command.
      *
-     * @param listener hears once, on the mailbox, how it ended; soon after the time is up at the
-     *     latest, even if the disk hangs
+     * @param listener receives the result once, on the mailbox, and at the latest shortly after the
+     *     timeout, even if the disk hangs
      */
     public void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
         if (!hasCapacity()) {
@@ -214,14 +214,17 @@ public final class MetadataLog {
         applyEffects(log.propose(entry, timeoutNanos, environment.nanos()));
     }
 
-    /** The peer can be asked. It may know who leads, which a node that starts does not. */
+    /**
+     * Catches up from a newly connected peer if no leader is known, as after a start. The peer may
+     * know the leader.
+     */
     public void onConnected(NodeId peer) {
         if (view.leader() == null) {
             catchUp(peer);
         }
     }
 
-    /** The peer is said to know more than this node: asks it, unless an answer is awaited. */
+    /** Requests missing entries from a peer, unless such a request is already pending. */
     public void catchUp(NodeId peer) {
         if (hasCapacity()) {
             applyEffects(log.catchUp(peer, environment.nanos()));
@@ -229,14 +232,14 @@ public final class MetadataLog {
     }
 
     /**
-     * All that is agreed on, as far as this node has heard, for one who is to begin with that; on
-     * the mailbox.
+     * A snapshot of all entries that this node has learned, from which a joining node can start.
+     * Call this on the mailbox.
      */
     public Snapshot snapshot() {
         return log.snapshot();
     }
 
-    /** What is agreed on, as far as this node's disk has it, or null if that is nothing. */
+    /** The latest metadata that is durable on this node, or null if there is none. */
     public @Nullable ClusterMetadata state() {
         return publishedMetadata;
     }
@@ -246,7 +249,7 @@ public final class MetadataLog {
         return log.nextSlot();
     }
 
-    /** Whose votes count in that slot. */
+    /** The voters for {@link #nextSlot}. */
     Voters voters() {
         return log.voters();
     }
@@ -256,14 +259,14 @@ public final class MetadataLog {
         return log.incarnationOf(member);
     }
 
-    /** If this node leads, it will soon hear so of a time from now on. */
+    /** If this node is the leader, requests a confirmation of its leadership as of now or later. */
     void confirmLeadership() {
         if (hasCapacity()) {
             applyEffects(log.confirmLeadership(environment.nanos()));
         }
     }
 
-    /** Has other voters agreed on; whoever wants to know looks at those who vote then. */
+    /** Proposes a new voter set. There is no callback; {@link #voters} shows the result. */
     void proposeVoters(Voters newVoters, long timeoutNanos) {
         if (hasCapacity()) {
             Entry entry = new Entry.ChangeVoters(log.newProposalId(), log.voters(), newVoters);
@@ -271,14 +274,14 @@ public final class MetadataLog {
         }
     }
 
-    /** See {@link ClusterChanges#allSupport}. From any thread. */
+    /** See {@link ClusterChanges#allSupport}. Callable from any thread. */
     public boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
         ClusterMetadata state = publishedMetadata;
         return (state != null && state.supports(version))
                 || listener.allSupport(version, deadMembers);
     }
 
-    /** Who agrees. From any thread. */
+    /** The current leader and voters. Callable from any thread. */
     public MetadataLogView view() {
         return view;
     }
@@ -296,7 +299,7 @@ public final class MetadataLog {
         onceDurable(() -> executeAfterPersist(effects.afterPersist(), state));
     }
 
-    /** Runs the task once all that this node was to store until now is durable. */
+    /** Runs the task once all earlier state changes are durable. */
     public void onceDurable(Runnable task) {
         awaitingDisk.add(task);
         if (!isSaving) {
@@ -305,7 +308,9 @@ public final class MetadataLog {
         }
     }
 
-    /** Saves what is to be saved, then carries out what waited for that, until nothing waits. */
+    /**
+     * Saves any changed state, and then runs the tasks that waited for it, until no tasks remain.
+     */
     private void saveAndRunTasks() {
         while (!awaitingDisk.isEmpty()) {
             List<Runnable> batch = List.copyOf(awaitingDisk);
@@ -326,7 +331,7 @@ public final class MetadataLog {
     }
 
     /**
-     * @param state what was agreed on then
+     * @param state the metadata at the time when the effects were produced
      */
     private void executeAfterPersist(
             Effects.AfterPersist effects, @Nullable ClusterMetadata state) {
@@ -382,7 +387,9 @@ public final class MetadataLog {
         };
     }
 
-    /** Who learned of the slot by a snapshot does not know what became of the command there. */
+    /**
+     * A node that learned the slot from a snapshot does not know whether the command was accepted.
+     */
     private ProposalResult resultOf(ProposalOutcome.Decided decided) {
         ClusterMetadata state = publishedMetadata;
         RingChangeResult.Rejected rejected = stateMachine.rejection(decided.slot());

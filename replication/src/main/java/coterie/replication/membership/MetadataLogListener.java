@@ -11,24 +11,24 @@ import java.util.List;
  */
 public interface MetadataLogListener {
 
-    /** This holds from now on; this node's disk has it. */
+    /** Called with new metadata once it is durable on this node. */
     void onMetadataChanged(ClusterMetadata state);
 
-    /** Something rare happened, to be counted: one of {@link PaxosLog#EVENTS}. */
+    /** Counts one of the rare events in {@link PaxosLog#EVENTS}. */
     void recordEvent(Enum<?> event);
 
     /**
-     * A command that was chosen, or a state that a peer sent, makes no sense to this program: it
-     * was passed over.
+     * Called when a chosen command or a peer's snapshot could not be decoded, and was skipped.
      *
-     * @param reason for an operator
+     * @param reason an explanation for the operator
      */
     void onUndecodable(String reason);
 
     /**
-     * Whether every member supports the version, and none holds its upgrade. From any thread.
+     * Whether every member supports the version, and none has set {@code upgrade.hold}. Callable
+     * from any thread.
      *
-     * @param deadMembers members that need not support it if they are disconnected
+     * @param deadMembers members that need not support the version if they are disconnected
      */
     default boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
         return true;

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record MetadataLogView(@Nullable NodeId leader, List<NodeId> voters) {
 
-    /** Nobody is known to agree on anything. */
+    /** No leader or voters are known. */
     public static final MetadataLogView EMPTY = new MetadataLogView(null, List.of());
 
     public MetadataLogView {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** The state machine of the metadata log, which applies commands to the {@link ClusterMetadata}. */
 final class MetadataStateMachine implements StateMachine {
 
-    /** Of so many slots it is remembered what became of their commands. */
+    /** The number of recent slots whose rejections are kept. */
     static final int REMEMBERED_SLOTS = ProposalId.WINDOW_SLOTS;
 
     private final Consumer<String> onUndecodable;
@@ -29,30 +29,30 @@ final class MetadataStateMachine implements StateMachine {
     private @Nullable ClusterMetadata state;
 
     /**
-     * @param onUndecodable told of commands that are passed over
+     * @param onUndecodable receives a description of each skipped command
      */
     MetadataStateMachine(Consumer<String> onUndecodable) {
         this.onUndecodable = onUndecodable;
     }
 
-    /** What is agreed on, or null as long as this node has heard of no log. */
+    /** The current metadata, or null until this node has received a log. */
     @Nullable ClusterMetadata state() {
         return state;
     }
 
-    /** Whether it is known what became of the command in the slot: it was applied here. */
+    /** Whether this node applied the slot's command itself, and so knows its result. */
     boolean hasApplied(LogSlot slot) {
         return firstAppliedSlot != null && !slot.isBefore(firstAppliedSlot);
     }
 
-    /** Why the command in the slot has changed nothing, or null if it was granted. */
+    /** Why the command in the slot was rejected, or null if it was accepted. */
     RingChangeResult.@Nullable Rejected rejection(LogSlot slot) {
         return rejections.get(slot);
     }
 
     /**
-     * A command that this program cannot read is passed over, and all programs of its version do
-     * so: whoever proposes one of a newer kind must know that all members are new enough.
+     * Skips a command that this build cannot decode, as all nodes of this version do. A newer kind
+     * of command must therefore be proposed only when all members support it.
      */
     @Override
     public void apply(LogSlot slot, Bytes command) {
@@ -80,7 +80,7 @@ final class MetadataStateMachine implements StateMachine {
 
     private ClusterMetadata requireState() {
         if (state == null) {
-            throw new IllegalStateException("a log without a state at its beginning");
+            throw new IllegalStateException("the metadata log has no initial snapshot");
         }
         return state;
     }
@@ -90,19 +90,19 @@ final class MetadataStateMachine implements StateMachine {
         return Bytes.copyOf(MetadataCodec.encode(requireState()));
     }
 
-    /** The state was looked at when it came from a peer or from the disk. */
+    /** The snapshot was already validated when it arrived from a peer or was read from disk. */
     @Override
     public void restore(Bytes snapshot) {
         try {
             state = MetadataCodec.decodeState(snapshot.toArray());
         } catch (MalformedException e) {
-            throw new IllegalStateException("a snapshot that makes no sense was let in", e);
+            throw new IllegalStateException("a malformed snapshot passed validation", e);
         }
         firstAppliedSlot = null;
         rejections.clear();
     }
 
-    /** Those who come or go among them. */
+    /** Includes joining and leaving members. */
     @Override
     public Collection<NodeId> members() {
         return state == null ? List.of() : state.membership().states().keySet();

@@ -20,7 +20,10 @@ final class PendingReplicaCounts {
     private @Nullable Epoch epoch;
     private SortedMap<NodeId, Integer> counts = Collections.emptySortedMap();
 
-    /** Those who have any; nobody but in the first step of a change that goes on. */
+    /**
+     * The non-zero counts by member. Empty except in the first step of a ring change that is not
+     * cancelled.
+     */
     SortedMap<NodeId, Integer> countsFor(Membership membership) {
         if (!membership.epoch().equals(epoch)) {
             epoch = membership.epoch();

@@ -7,15 +7,18 @@ import coterie.replication.transport.message.LeaseGrant;
 import coterie.replication.transport.message.RingReport;
 
 /**
- * A member's clock as it reports it to the leader. One bad time server can set most wall clocks, so
- * a large step away from cluster time is followed only after an hour. Until then the
- * <em>steady</em> time continues from before the step.
+ * The time that a member reports to the leader. One bad time server can make most wall clocks step
+ * (jump), so a large step away from cluster time is adopted only after an hour. Until then, the
+ * member's <em>steady</em> time advances as if the step had not happened.
  */
 final class ReportedClock {
 
     static final long STEP_ADOPTION_DELAY_NANOS = 3_600_000_000_000L;
 
-    /** A reading that took longer was interrupted by a pause, which would look like a step. */
+    /**
+     * A clock reading that takes longer is discarded, because a process pause would look like a
+     * clock step.
+     */
     private static final long MAX_READING_NANOS = 100_000_000L;
 
     private final Environment environment;
@@ -32,7 +35,10 @@ final class ReportedClock {
         this.steppedAtNanos = wallReading.atNanos();
     }
 
-    /** Reads the wall clock. Frequent calls keep drift from adding up to a step. */
+    /**
+     * Reads the wall clock. Must be called frequently, so that accumulated drift is not mistaken
+     * for a step.
+     */
     void update() {
         long beforeNanos = environment.nanos();
         Reading now = new Reading(environment.wallMillis(), environment.nanos());
@@ -53,7 +59,10 @@ final class ReportedClock {
         clusterClock.updateTrustedWallClock();
     }
 
-    /** Takes the times of a grant, which rest on reports of at most this age. */
+    /**
+     * Adopts the times in a lease grant, which are based on reports no older than {@code
+     * maxAgeNanos}.
+     */
     void onGrant(LeaseGrant grant, long maxAgeNanos) {
         clusterClock.onTimeGranted(grant.clusterMillis(), grant.rawClusterMillis());
         update();
@@ -62,7 +71,7 @@ final class ReportedClock {
         }
     }
 
-    /** Whether the next report should not wait for the renewal of the lease. */
+    /** Whether to report to the leader now, instead of at the next lease renewal. */
     boolean needsEarlyReport() {
         return clusterClock.isGrantNeeded() || clusterClock.hasUnexplainedStep();
     }

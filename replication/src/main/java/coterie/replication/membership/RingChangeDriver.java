@@ -27,10 +27,10 @@ final class RingChangeDriver {
     }
 
     /**
-     * What is to be proposed now, or null.
+     * The command to propose now, or null.
      *
-     * @param isEpochAdopted whether everybody has come to the membership's epoch, or can do no harm
-     * @param transfers how far the members are, as each has told last
+     * @param isEpochAdopted whether every member has reached the current epoch, or holds no lease
+     * @param transfers each member's last reported progress
      */
     @Nullable Command nextCommand(
             Membership membership,

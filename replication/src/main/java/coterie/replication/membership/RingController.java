@@ -36,13 +36,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RingController {
 
-    /** How often it is looked whether something is to be done. */
+    /** The interval between checks for pending work. */
     private static final long TICK_NANOS = LeaseRenewal.MIN_REPORT_INTERVAL_NANOS;
 
-    /** At rest it is looked so often in a lease's term, which is enough to renew it in time. */
+    /**
+     * The number of ticks per lease term while idle, which is enough to renew the lease in time.
+     */
     private static final int IDLE_TICKS_PER_TERM = 20;
 
-    /** How long the leader tries to get a step agreed on, before it looks again what is due. */
+    /** How long the leader tries to commit a proposal before it decides again what to propose. */
     private static final long PROPOSAL_TIMEOUT_NANOS = 5_000_000_000L;
 
     private final NodeId self;
@@ -69,7 +71,7 @@ public final class RingController {
     private volatile SortedMap<NodeId, Long> unreachableNanos = Collections.emptySortedMap();
     private volatile boolean isBootstrapping;
 
-    /** Before the agreement's start. */
+    /** Must be called before the metadata log starts. */
     public RingController(
             NodeId self,
             MetadataLog metadataLog,
@@ -105,49 +107,48 @@ public final class RingController {
         metadataLog.addLeadershipListener(this::onLeadershipConfirmed);
     }
 
-    /** Begins. */
     public void start() {
         ticker.tick();
     }
 
-    /** A member has been lost, or is back. */
     public void onReachabilityChanged() {
         updateReachability();
         ticker.wakeIfBusy();
     }
 
     /**
-     * Whether this node may answer strict requests by the ring that it knows: while it has a lease,
-     * or has come to found the cluster and knows neither of a lease nor of another ring since. From
-     * any thread.
+     * Whether this node may serve strict requests with its current ring. It may while it has a
+     * lease, or while it is a bootstrapping initial member that has seen neither a lease nor
+     * another ring. Callable from any thread.
      *
-     * <p>Founders agree on nothing before they have met, and are to serve what they can until then.
-     * So a founder that lost its disk, and reaches nobody who knows better, answers by the founding
-     * ring. What it says itself does not count, and members reject its epoch; what is left is a
-     * write of N = 1, or one of which most replicas have lost their disks.
+     * <p>Initial members cannot commit anything before they connect, and should serve what they can
+     * until then. As a result, an initial member that lost its disk and reaches no up-to-date peer
+     * uses the initial ring. Its own replies do not count, and other members reject its epoch. The
+     * remaining risk is a write with N = 1, or a write for which most replicas have lost their
+     * disks.
      *
-     * @param nowNanos by the clock of the first shard
+     * @param nowNanos the time on the first shard's clock
      */
     public boolean mayServeStrict(long nowNanos) {
         return isBootstrapping || lease.isValid(nowNanos);
     }
 
-    /** Whether this node has a lease. From any thread. */
+    /** Callable from any thread. */
     public boolean hasLease(long nowNanos) {
         return lease.isValid(nowNanos);
     }
 
     /**
-     * How far all members are together with the change in progress, as the leader told last; or
-     * null if it has not. From any thread.
+     * The cluster-wide progress of the current ring change as last reported by the leader, or null
+     * before the first report. Callable from any thread.
      */
     public @Nullable TransferStatus ringChangeProgress() {
         return progress;
     }
 
     /**
-     * For how long this node has not reached the member, give or take {@value #TICK_NANOS} ns; 0 if
-     * it does. From any thread.
+     * How long the member has been unreachable, to within {@value #TICK_NANOS} ns, or 0 if it is
+     * reachable. Callable from any thread.
      */
     public long unreachableNanos(NodeId member) {
         return unreachableNanos.getOrDefault(member, 0L);
@@ -173,8 +174,8 @@ public final class RingController {
     private boolean isIdle() {
         ClusterMetadata state = metadataLog.state();
         return state != null
-                // The cluster's lease may be much shorter than the one that the ticker was made
-                // for.
+                // The cluster's lease may be much shorter than the local setting that determined
+                // the idle interval.
                 && leaseTerm.nanos() >= idleTickNanos * IDLE_TICKS_PER_TERM / 4
                 && !hasPendingRingWork(state.membership())
                 && unreachableSince.isEmpty()
@@ -209,7 +210,7 @@ public final class RingController {
         }
     }
 
-    /** Tells the leader how far this node is, if it is time. */
+    /** Sends this node's progress to the leader, which also requests a lease. */
     private void reportIfDue() {
         ClusterMetadata state = metadataLog.state();
         NodeId leader = metadataLog.view().leader();
@@ -229,7 +230,8 @@ public final class RingController {
                         environment.nanos());
         if (report != null) {
             if (!metadataLog.voters().contains(self)) {
-                // The request tells the incarnation under which this node could be given a seat.
+                // The catch-up request carries this node's incarnation, which the leader needs to
+                // make it a voter.
                 metadataLog.catchUp(leader);
             }
             environment.send(
@@ -238,7 +240,10 @@ public final class RingController {
         }
     }
 
-    /** A member, or this node itself, takes this node for the leader. */
+    /**
+     * Handles a report from a member that considers this node the leader. The sender may be this
+     * node.
+     */
     public void onMessage(NodeId from, RingReport report) {
         ClusterMetadata state = metadataLog.state();
         if (state != null && state.membership().states().containsKey(from)) {
@@ -248,7 +253,7 @@ public final class RingController {
         }
     }
 
-    /** The leader has answered. */
+    /** Handles the leader's reply to a report. */
     public void onMessage(NodeId from, LeaseGrant grant) {
         boolean isTimely = renewal.isTimely(grant, environment.nanos());
         if (renewal.acceptReply(grant)) {
@@ -308,7 +313,8 @@ public final class RingController {
 
     private void onProposalResult(ProposalResult result) {
         isProposing = false;
-        // A new cluster is not ready before its upgrade, which should not wait for the next report.
+        // A new cluster is not ready until its version is upgraded, so trigger that proposal now
+        // instead of at the next report.
         if (result instanceof ProposalResult.Committed committed
                 && isUpgradeDue(committed.state())) {
             environment.schedule(0, metadataLog::confirmLeadership);
@@ -316,8 +322,9 @@ public final class RingController {
     }
 
     /**
-     * Whether a voter would go with its seat. Two that went so would be a majority of three voters
-     * that nobody hears again, so the last step waits until others vote in their places.
+     * Whether the command would remove a member that is still a voter. Losing two of three voters
+     * that way would lose the majority permanently, so the last step waits until departing voters
+     * are replaced.
      */
     private boolean wouldRemoveVoter(Command command, Membership membership) {
         PendingRingChange change = membership.pendingChange();
@@ -350,7 +357,7 @@ public final class RingController {
         }
     }
 
-    /** What this node knows of the others. */
+    /** The members' health as this node observes it. */
     private final class ObservedHealth implements VoterSelector.MemberHealth {
 
         @Override
@@ -366,8 +373,8 @@ public final class RingController {
         }
 
         /**
-         * Only of a member that has reported lately. Any other may have lost its disk since, and a
-         * seat under its old incarnation would be empty.
+         * Known only for a member that has reported recently. Any other member may have lost its
+         * disk since, and could not vote under its old incarnation.
          */
         @Override
         public long incarnationOf(NodeId member) {

@@ -10,15 +10,18 @@ import org.jspecify.annotations.Nullable;
 public interface RingPort {
 
     /**
-     * How far all shards of the node are together, at the epoch by which all of them go, each
-     * request that is in progress among them; or null while they pass from one to another.
+     * The combined progress of the node's shards in the epoch that all of them and their in-flight
+     * requests use. Null while the shards are switching epochs.
      */
     @Nullable TransferStatus transfers();
 
-    /** Every member has come to the epoch, with which a change of the ring begins. */
+    /**
+     * Called when every member has reached the epoch. If it begins a ring change, new replicas may
+     * now fetch their data.
+     */
     void allowFetching(Epoch epoch);
 
-    /** Whether the member is held for alive. */
+    /** Whether the failure detector considers the member reachable. */
     boolean isReachable(NodeId member);
 
     /** The node's cluster time. */

@@ -12,7 +12,10 @@ import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** Records in the cluster metadata what only a starting node knows. Runs on the first shard. */
+/**
+ * Records a starting node's address and zone, and a new cluster's id, in the cluster metadata. Runs
+ * on the first shard.
+ */
 public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment environment) {
 
     private static final long TIMEOUT_NANOS = 20_000_000_000L;
@@ -27,7 +30,10 @@ public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment
                 _ -> true);
     }
 
-    /** Initial members begin in the default zone. Any other zone was set by an operator. */
+    /**
+     * Proposes the configured zone only while the member is in the default zone, where initial
+     * members begin. Any other zone was set by an operator, and is kept.
+     */
     public void proposeZone(String zone) {
         Predicate<ClusterMetadata> isSet =
                 state -> {

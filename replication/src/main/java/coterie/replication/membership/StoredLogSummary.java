@@ -27,9 +27,9 @@ public record StoredLogSummary(
         @Nullable ClusterMetadata state) {
 
     /**
-     * Of what it has on its disk.
+     * Summarizes a node's stored log state.
      *
-     * @param random of no account
+     * @param random needed to open the log, but does not affect the result
      */
     public static StoredLogSummary of(NodeId node, LogState storedState, RandomGenerator random) {
         MetadataStateMachine stateMachine = new MetadataStateMachine(_ -> {});

@@ -13,15 +13,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks whether the replicas of strong keys are ready for a ring change to advance. A majority of
- * each new replica set must have learned everything that the old set chose. Otherwise a majority of
- * the new set could miss the newest value.
+ * each new replica set must have fetched every value that the old set committed. Otherwise a
+ * majority of the new set could miss the newest value.
  */
 final class StrongReplicaReadiness {
 
     private StrongReplicaReadiness() {}
 
     /**
-     * @param transfers how far the members are, as each has told last
+     * @param transfers each member's last reported progress
      */
     static boolean isReady(ClusterMetadata metadata, Map<NodeId, TransferStatus> transfers) {
         PendingRingChange change = metadata.membership().pendingChange();
@@ -45,7 +45,10 @@ final class StrongReplicaReadiness {
                                         hasFetched));
     }
 
-    /** Where it is none that takes part by the present ring, nothing was ever chosen. */
+    /**
+     * Whether most primaries meet the condition. If most current primaries have no registered disk,
+     * no value was ever committed, so there is nothing to fetch.
+     */
     private static boolean isMajority(PreferenceList list, Predicate<NodeId> condition) {
         return list.primaries().stream().filter(condition).count() > list.n() / 2;
     }

@@ -29,7 +29,7 @@ final class Ticker {
         this.task = task;
     }
 
-    /** Runs the task now, and from now on. */
+    /** Runs the task now, and schedules its next run. */
     void tick() {
         idleTimer = null;
         task.run();
@@ -40,7 +40,7 @@ final class Ticker {
         }
     }
 
-    /** Something has happened: if that ends the rest, the next tick comes soon. */
+    /** Switches to the short interval if work has become pending. */
     void wakeIfBusy() {
         Environment.Timer timer = idleTimer;
         if (timer != null && !isIdle.getAsBoolean()) {

@@ -22,19 +22,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class VoterSelector {
 
-    /** How long a voter may be out of reach before another takes its place, if there is one. */
+    /** How long a voter may be unreachable before it is replaced, if a replacement is available. */
     static final long MAX_UNREACHABLE_NANOS = 30_000_000_000L;
 
     /** This node's view of the members. */
     interface MemberHealth {
 
-        /** Whether the member was out of reach for longer than {@link #MAX_UNREACHABLE_NANOS}. */
+        /**
+         * Whether the member has been unreachable for longer than {@link #MAX_UNREACHABLE_NANOS}.
+         */
         boolean isLongUnreachable(NodeId member);
 
-        /** Whether it is in reach now. */
         boolean isReachable(NodeId member);
 
-        /** Its incarnation, or {@link Voters#UNKNOWN_INCARNATION}. */
+        /** The member's incarnation, or {@link Voters#UNKNOWN_INCARNATION}. */
         long incarnationOf(NodeId member);
     }
 
@@ -49,10 +50,9 @@ final class VoterSelector {
     }
 
     /**
-     * The voters to be, or null where those that there are will do, or nothing better can be had
-     * yet.
+     * Returns a new voter set, or null if the current set is adequate or cannot be improved yet.
      *
-     * @param maxVoters how many are wished for, an odd number
+     * @param maxVoters the configured number of voters, which is odd
      */
     static @Nullable Voters selectIfChanged(
             Membership membership, Voters currentVoters, int maxVoters, MemberHealth health) {
@@ -102,8 +102,8 @@ final class VoterSelector {
     }
 
     /**
-     * The loss of a zone that holds a majority would stop the log. One seat moves at a time, and
-     * only to a zone that then has no more seats than the one that gives it up.
+     * The loss of a zone with a majority of the voters would stop the log. One voter is replaced at
+     * a time, and only if the new voter's zone then has no more voters than the old voter's zone.
      */
     private void moveVoterOutOfMajorityZone(List<NodeId> chosen, List<NodeId> candidates) {
         NodeId outgoing =
@@ -123,9 +123,9 @@ final class VoterSelector {
     }
 
     /**
-     * Seats pass on in the second half of a change alone. Before it a joiner may yet be turned
-     * away, and if who goes voted no more, the cluster would long have fewer voters than members to
-     * spare. Where the change is undone, they pass back.
+     * Joining members replace departing members as voters only in the switch step of a ring change.
+     * Before that step, a join may still be cancelled, and excluding departing members would leave
+     * the cluster short of voters for a long time. Cancelling the change reverses the replacement.
      */
     private boolean isEligible(NodeId member, MemberState state) {
         PendingRingChange change = membership.pendingChange();
@@ -141,7 +141,10 @@ final class VoterSelector {
         return limit % 2 == 0 ? Math.max(0, limit - 1) : limit;
     }
 
-    /** Adds up to so many, those of zones that are least among them first, then by name. */
+    /**
+     * Adds candidates until there are {@code size} voters. Prefers the zones with the fewest
+     * voters, and breaks ties by node id.
+     */
     private void addAcrossZones(List<NodeId> chosen, List<NodeId> candidates, int size) {
         SortedSet<NodeId> remaining = new TreeSet<>(candidates);
         while (chosen.size() < size && !remaining.isEmpty()) {

@@ -18,8 +18,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects a key's causal context from all members, including their hints. Any other write that a
- * client has seen was deleted and its tombstone purged, so no response can include it.
+ * Collects a key's causal context from all members, including their hints. If a client has seen a
+ * write outside that context, the write was deleted and its tombstone purged, so no response can
+ * include it.
  *
  * <p>Every member must respond and be verified, because any of them may have the only hint. The
  * primaries are queried after all others have responded. Hints and records move towards the
@@ -33,8 +34,9 @@ final class ClusterContextRead extends Operation<@Nullable CausalContext> {
     private CausalContext mergedContext = CausalContext.EMPTY;
 
     /**
-     * @param n how many primaries the key has for the one who asks
-     * @param listener hears what is known, or null where not everybody could be heard
+     * @param n the N of the client's read
+     * @param listener receives the merged context, or null if a member failed to give a verified
+     *     reply
      */
     ClusterContextRead(
             ShardContext shard,
@@ -46,7 +48,7 @@ final class ClusterContextRead extends Operation<@Nullable CausalContext> {
                 shard,
                 timeoutNanos,
                 context -> {
-                    shard.activeOperations().contextReadLimiter().release(0);
+                    shard.activeOperations().contextReadLimiter().release(/* recordBytes= */ 0);
                     listener.accept(context);
                 });
         this.key = key;
@@ -69,7 +71,7 @@ final class ClusterContextRead extends Operation<@Nullable CausalContext> {
     }
 
     void start() {
-        shard().activeOperations().contextReadLimiter().acquire(0);
+        shard().activeOperations().contextReadLimiter().acquire(/* recordBytes= */ 0);
         armDeadline();
         queryNextRoundOrFinish();
     }
@@ -102,7 +104,7 @@ final class ClusterContextRead extends Operation<@Nullable CausalContext> {
         }
     }
 
-    /** What moves now may move past the request. */
+    /** Fails, because the queries could miss a record that moves between nodes. */
     @Override
     protected void onRingChanged() {
         finish(null);

@@ -58,8 +58,8 @@ public final class Coordinator {
     private final ForwardedRequests forwardedRequests;
 
     /**
-     * @param replica this node's own
-     * @param prunedEntries what it has lately forgotten of its keys' contexts
+     * @param replica the local replica
+     * @param prunedEntries the context entries that this shard has recently pruned
      */
     public Coordinator(ShardContext shard, Replica replica, PrunedContextEntries prunedEntries) {
         this.shard = shard;
@@ -73,7 +73,7 @@ public final class Coordinator {
         return shard;
     }
 
-    /** The times of its writes where the last write wins. */
+    /** The source of timestamps for writes to last-write-wins buckets. */
     HybridClock clock() {
         return clock;
     }
@@ -90,12 +90,19 @@ public final class Coordinator {
         return prunedEntries;
     }
 
-    /** Whether a session's request comes before changes of n are remembered. */
+    /**
+     * Session requests need a bucket's earlier values of N, which the metadata records only after
+     * the strong keys' replica count has been set.
+     */
     private boolean mustAwaitSessionSupport(Quorum.@Nullable Kind kind) {
         return kind == Quorum.Kind.SESSION && !shard.rings().metadata().strong().hasReplicaCount();
     }
 
-    /** Lets such a request wait, as one of those in flight. */
+    /**
+     * Delays a session request, which counts as in flight while it waits.
+     *
+     * @param retry receives the remaining timeout in nanoseconds
+     */
     private void awaitSessionSupport(
             long timeoutNanos, Consumer<? super Failure> onFailure, LongConsumer retry) {
         if (shard.requestLimiter().admitOrReject(onFailure)) {
@@ -123,7 +130,7 @@ public final class Coordinator {
             listener.accept(
                     invalidQuorum(request.n(), request.r(), bucket.r(), bucket, memberCount));
         } else if (checkLease(quorum, listener) && shard.requestLimiter().admitOrReject(listener)) {
-            // A majority by the bucket's n is to find what a majority by an earlier one has.
+            // A majority read must also find majority writes that used an earlier N of the bucket.
             boolean includesEarlierN =
                     !bucket.earlierN().isEmpty()
                             && request.n() == null
@@ -161,13 +168,19 @@ public final class Coordinator {
         }
     }
 
-    /** Whether enough have answered, and none of them knew all that the client has seen. */
+    /**
+     * Whether the read met its quorum, but failed because the replies did not cover the client's
+     * context.
+     */
     private static boolean failedOnlyOnContext(ReadOutcome outcome) {
         return outcome instanceof Failure.QuorumNotMet failure
                 && failure.received() >= failure.required();
     }
 
-    /** What nobody knows any more is not waited for; all else the answer must include. */
+    /**
+     * Retries a read, requiring the context that the whole cluster holds instead of the client's.
+     * The client's context may include purged writes, which no reply can cover.
+     */
     private void retryWithClusterContext(
             GetRequest request,
             QuorumSpec quorum,
@@ -197,8 +210,8 @@ public final class Coordinator {
     }
 
     /**
-     * Whether a request with such a quorum may be answered, as far as the lease is concerned. It is
-     * looked at once more before the answer.
+     * Fails the request and returns false if it needs a ring lease and this node has none. The
+     * lease is checked again before the response.
      */
     private boolean checkLease(QuorumSpec quorum, Consumer<? super Failure.NoLease> listener) {
         if (quorum.isSloppy() || shard.mayServeStrict()) {
@@ -245,7 +258,9 @@ public final class Coordinator {
         }
     }
 
-    /** Has the write coordinated by whoever may do so by the ring in force. */
+    /**
+     * Coordinates the write if this node is a replica in an active ring, and otherwise forwards it.
+     */
     public void put(PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
         if (isReplica(request.key(), quorum.n())) {
             write(request, Target.primary(shard.self()), quorum, true, listener);
@@ -280,7 +295,7 @@ public final class Coordinator {
         return !node.equals(shard.self());
     }
 
-    /** Hands the write to another replica of its key. */
+    /** Forwards the write to another replica of its key. */
     void forward(PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
         PreferenceList preferenceList = shard.rings().readPreferenceList(request.key(), quorum.n());
         List<NodeId> candidates =
@@ -292,8 +307,9 @@ public final class Coordinator {
     }
 
     /**
-     * Whether this node may coordinate a write of the key where no replica can. One that comes or
-     * goes may not: it would be gone, if the change is undone or ends, with what nobody else has.
+     * Whether this node may coordinate a write when no replica can. A joining or leaving node may
+     * not, because it could leave the cluster with the only copy when the ring change is cancelled
+     * or completes.
      */
     boolean canCoordinateAsFallback(Key key, QuorumSpec quorum) {
         return quorum.isSloppy()
@@ -302,7 +318,7 @@ public final class Coordinator {
                 && !isReplica(key, quorum.n());
     }
 
-    /** Coordinates a write of which no replica has taken notice, as a fallback for the first. */
+    /** Coordinates a write that no replica has accepted, as the fallback for the first primary. */
     void coordinateAsFallback(
             PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
         shard.recordEvent(Event.WRITE_COORDINATED_BY_FALLBACK);
@@ -333,7 +349,7 @@ public final class Coordinator {
                 });
     }
 
-    /** Does not coordinate it, and will not do so where a duplicate comes. */
+    /** Rejects a forwarded write, and records the rejection so that duplicates are rejected too. */
     public void rejectForwarded(
             NodeId from, WriteRequest.ForwardWrite request, PeerReply.Reason reason) {
         executeOnce(
@@ -344,7 +360,7 @@ public final class Coordinator {
                                 new PeerReply.Refused(request.id(), shard.epoch(), reason)));
     }
 
-    /** Whether the write was forwarded here before. */
+    /** Whether this forwarded write has been received before. */
     public boolean isDuplicate(NodeId from, WriteRequest.ForwardWrite request) {
         return forwardedRequests.contains(from, request.id());
     }
@@ -390,8 +406,8 @@ public final class Coordinator {
     }
 
     /**
-     * A closed replica has done nothing, and says so in the way that lets the sender try the next
-     * one.
+     * A replica that is not ready has not applied the write, so it replies with a rejection, which
+     * lets the sender try the next replica.
      */
     private PeerReply toReply(long id, WriteOutcome outcome) {
         return outcome instanceof Failure.NotReady
@@ -426,7 +442,10 @@ public final class Coordinator {
         }
     }
 
-    /** Who looks at a replica sees all siblings, and may write after them all the same. */
+    /**
+     * Inspecting one replica returns all siblings. In a last-write-wins bucket, this adds their
+     * latest timestamp so that the client's next write is ordered after them.
+     */
     private static Consumer<ReadOutcome> withLatestWriteTime(
             BucketProperties bucket, Consumer<ReadOutcome> listener) {
         return switch (bucket.conflict()) {

@@ -23,13 +23,14 @@ import java.util.function.Consumer;
 /**
  * Forwards a client's write, in one hop, to a replica that can coordinate it.
  *
- * <p>The next replica is tried only if the previous one certainly did nothing, because a second
- * coordinator would create a second sibling of the same write. Once the write may have been
- * applied, the client is told that its outcome is unknown. If no replica accepts a sloppy write,
- * this node coordinates it as a fallback.
+ * <p>The next replica is tried only if the previous one certainly did not apply the write, because
+ * a second coordinator would create a second sibling of the same write. Once the write may have
+ * been applied, the client is told that its outcome is unknown. If no replica accepts a sloppy
+ * write, this node coordinates it as a fallback.
  *
- * <p>The fate of a write sent to a node that then falls silent is unknowable. So unless the first
- * replica was just heard from, all replicas are probed, and the first to respond gets the write.
+ * <p>A write sent to a node that never replies has an unknown outcome. To make that rare, all
+ * replicas are probed unless the first one has replied very recently, and the first to respond gets
+ * the write.
  */
 final class ForwardOperation extends Operation<WriteOutcome>
         implements PendingCalls.ReplyHandler<PeerReply.ForwardReply> {
@@ -45,8 +46,7 @@ final class ForwardOperation extends Operation<WriteOutcome>
 
     /**
      * @param preferenceList the key's preference list
-     * @param candidates those of its primaries that may coordinate, in the order in which they are
-     *     to be tried
+     * @param candidates the primaries that may coordinate, in the order in which to try them
      */
     ForwardOperation(
             Coordinator coordinator,
@@ -122,7 +122,10 @@ final class ForwardOperation extends Operation<WriteOutcome>
         }
     }
 
-    /** Replicas that are merely slow are waited for: they know what a delete is to replace. */
+    /**
+     * Keeps waiting for replicas that are only slow, because a fallback does not have the values
+     * that a delete must replace.
+     */
     private void onSlowReplies() {
         boolean hasResponsiveCandidate = candidates.stream().anyMatch(shard()::isResponsive);
         if (isProbing && (hasResponsiveCandidate || !tryCoordinateAsFallback())) {
@@ -130,9 +133,13 @@ final class ForwardOperation extends Operation<WriteOutcome>
         }
     }
 
-    /** No replica has the write: this node coordinates it where it may; false where not. */
+    /**
+     * Coordinates the write on this node as a fallback, or returns false if that is not allowed. No
+     * replica may have accepted the write.
+     */
     private boolean tryCoordinateAsFallback() {
-        // The proof for folding cannot tell when the running total in a hint has ended.
+        // Map updates are excluded: counter folding cannot tell when a running total in a hint is
+        // final.
         boolean canCoordinate =
                 !hasEnded()
                         && request.action() instanceof KeyWrite.Store
@@ -174,7 +181,10 @@ final class ForwardOperation extends Operation<WriteOutcome>
         }
     }
 
-    /** The node did nothing: the write finds its way again by the ring that holds there. */
+    /**
+     * The peer did not apply the write. Routes it again, after fetching the peer's ring if that is
+     * newer.
+     */
     private void onEpochMismatch(boolean peerHasNewerRing) {
         shard().recordEvent(Event.FORWARD_TRIED_NEXT);
         outcomeOnFailure = Failure.Outcome.NOTHING_DONE;
@@ -196,7 +206,7 @@ final class ForwardOperation extends Operation<WriteOutcome>
         coordinator.put(request.withTimeout(remainingNanos()), quorum, listener());
     }
 
-    /** Surely nothing was done there: another one may coordinate it. */
+    /** The replica certainly did not apply the write, so the next one may coordinate it. */
     private void skipReplica(NodeId from, PeerReply.Reason reason) {
         shard().recordEvent(Event.FORWARD_TRIED_NEXT);
         outcomeOnFailure = Failure.Outcome.NOTHING_DONE;

@@ -30,21 +30,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists a bucket's keys in byte order by merging sorted streams. Each stream is fetched from a
- * replica in bounded pages as the merge consumes it. A replica that fails or falls silent is
+ * replica in bounded pages as the merge consumes it. A replica that fails or stops responding is
  * replaced by the partition's next one.
  *
- * <p>A partition has one stream, or one for each replica that the request requires. A key on any of
- * them is listed, so a listing misses nothing that a read of as many replicas would find. If keys
- * have ballots, the highest ballot decides whether a key exists.
+ * <p>A partition has one stream for each replica that the request requires. A key on any of them is
+ * listed, so a listing misses nothing that a read of as many replicas would find. If keys have
+ * Paxos ballots, the highest ballot decides whether a key exists.
  *
  * @param <R> a replica's reply
  */
 public final class ListOperation<R extends PeerReply> extends Operation<ListOutcome> {
 
-    /** The least keys that are asked of a partition at once. */
+    /** The minimum number of keys to request from a partition at a time. */
     private static final int MIN_PAGE_KEYS = 8;
 
-    /** How often it is looked whether a replica that owes a page has fallen silent. */
+    /** How often to check whether a replica with an outstanding request has stopped responding. */
     private static final long POLL_INTERVAL_NANOS = 100_000_000;
 
     private static final Comparator<Listed.Entry> ORDER =
@@ -63,9 +63,6 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
     private int currentGeneration;
     private int streamsAwaitingPage;
 
-    /**
-     * @param source to which the keys belong
-     */
     public ListOperation(
             ShardContext shard,
             ListRequest request,
@@ -117,7 +114,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
             this.resumeAfter = after;
         }
 
-        /** Whether the listing has begun again by another ring since this stream was opened. */
+        /** Whether a ring change has restarted the listing since this stream was opened. */
         private boolean isStale() {
             return generation != currentGeneration;
         }
@@ -142,7 +139,6 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
             return page.isEmpty() && !exhausted;
         }
 
-        /** Tells how its replica has fared; one that owes a page is left open. */
         void recordOkUnlessWaiting() {
             NodeId node = replica;
             if (node != null && !isAwaitingPage()) {
@@ -150,7 +146,6 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
             }
         }
 
-        /** Asks the next replica in the place of one that has fallen silent. */
         void failOverIfUnresponsive() {
             NodeId node = replica;
             if (node != null
@@ -186,7 +181,10 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
             }
         }
 
-        /** The others come first, since one whose disk has failed says the same permanently. */
+        /**
+         * Tries the other replicas first, because a replica with a failed disk repeats the same
+         * rejection forever.
+         */
         private void retryReplicaLast(NodeId node) {
             if (!isStale() && node.equals(replica)) {
                 abandonReplica(node, stateOnTimeout);
@@ -207,7 +205,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
             }
             page.addAll(nextPage.entries());
             resumeAfter = nextPage.resumeAfter();
-            // Many keys in a row may be deleted, and would be gone through in small steps.
+            // Small pages would take too long to skip a long run of deleted keys.
             boolean hasOnlyDeletedKeys =
                     !page.isEmpty() && page.stream().noneMatch(Listed.Entry::isPresent);
             // A collection puts a long run of consecutive keys into one stream.
@@ -241,7 +239,6 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
         }
     }
 
-    /** Begins. */
     public void start() {
         armDeadline();
         openStreams();
@@ -253,7 +250,10 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
         schedule(POLL_INTERVAL_NANOS, this::pollForUnresponsiveReplicas);
     }
 
-    /** Begins again after what is decided: a replica of before may have dropped its keys. */
+    /**
+     * Reopens the streams after the last merged key, because a former replica may have dropped its
+     * keys.
+     */
     @Override
     protected void onRingChanged() {
         openStreams();
@@ -282,8 +282,9 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
     }
 
     /**
-     * Takes the least key of all as long as every stream shows its next one, until there is one
-     * more than is wanted. A key that several replicas hold is judged once, by the first of them.
+     * Repeatedly takes the smallest key while no stream is waiting for a page, until it finds one
+     * key beyond the limit. If several replicas hold a key, the entry with the highest ballot
+     * decides.
      */
     private void mergeStreams() {
         while (streamsAwaitingPage == 0 && !hasEnded()) {
@@ -311,7 +312,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
         }
     }
 
-    /** Of a partition of which too few replicas are left to ask, or the time is up. */
+    /** Builds the failure for a partition that has run out of replicas or timed out. */
     private Failure quorumNotMet(PartitionReplicas replicas) {
         streams.stream()
                 .filter(stream -> stream.replicas.equals(replicas))

@@ -17,27 +17,31 @@ import org.jspecify.annotations.Nullable;
  */
 public interface ListingSource<R extends PeerReply> {
 
-    /** How many replicas by each list must have their say. */
+    /** How many replicas of each preference list must respond. */
     QuorumSpec quorum();
 
-    /** The preference lists by which a partition is listed now. */
+    /** The preference lists that a listing of the partition currently uses. */
     List<PreferenceList> preferenceLists(PartitionId partition);
 
-    /** Asks a replica for its next keys. */
+    /** Builds the request for a replica's next page of keys. */
     PeerRequest<R> pageRequest(PeerRequest.ListKeys keys);
 
-    /** What a replica's answer comes to, or null where it may not count. */
+    /** Converts a reply, or returns null if the reply must not count towards the quorum. */
     @Nullable Page toPage(R reply);
 
-    /** Whether one who rejects so may serve the same request in a moment. */
+    /**
+     * Whether a replica that rejects a request for this reason may serve it after a short pause.
+     */
     boolean isRetryable(PeerReply.Reason rejection);
 
     /**
      * The next keys of a replica, in byte order.
      *
-     * @param entries of which the one with the highest ballot says whether a key is present
-     * @param resumeAfter where the next page begins, or null at the end of the partition
+     * @param entries among all replicas' entries for a key, the highest ballot decides whether it
+     *     exists
+     * @param resumeAfter the key after which the next page begins, or null at the end of the
+     *     partition
      */
-    @SuppressWarnings("ArrayRecordComponent") // an answer, compared by nobody
+    @SuppressWarnings("ArrayRecordComponent") // pages are never compared
     record Page(List<Listed.Entry> entries, byte @Nullable [] resumeAfter) {}
 }

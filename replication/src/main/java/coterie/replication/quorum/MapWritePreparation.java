@@ -19,7 +19,10 @@ import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
 import java.util.function.Consumer;
 
-/** The steps that a primary takes before it writes to a key that is a map, or was one. */
+/**
+ * Performs the reads that a primary needs before it writes to a key that holds, or used to hold, a
+ * map (a value whose fields merge automatically).
+ */
 final class MapWritePreparation {
 
     private final Coordinator coordinator;
@@ -46,8 +49,9 @@ final class MapWritePreparation {
     }
 
     /**
-     * A removal applies to what a read finds. With a context or in a session, an update also
-     * follows the client's earlier writes, which this replica may have missed.
+     * Applies a map update, reading the map first if necessary. A removal must know which entries
+     * exist. An update with a context or in a session must follow the client's earlier writes,
+     * which this replica may have missed.
      */
     void update(MapUpdate update) {
         if (update.hasRequestId()
@@ -62,7 +66,11 @@ final class MapWritePreparation {
         }
     }
 
-    /** The listener of a plain write with a context, which may be that of a map's delete. */
+    /**
+     * Returns the listener for a put or delete that has a context. If the write is rejected because
+     * the key is a map, this replica may have missed the map's deletion. The listener then reads
+     * the key, and retries if the map is gone.
+     */
     Consumer<WriteOutcome> retryIfMapDeleted(Value value) {
         return outcome -> {
             if (!(outcome instanceof WriteOutcome.Rejected(Change.WrongType _))) {
@@ -98,7 +106,7 @@ final class MapWritePreparation {
                         r.resolve(quorum.n()) > quorum.n() ? ReplicaCount.Symbolic.ALL : r,
                         quorum.kind(),
                         quorum.earlierN());
-        // As for a client's read, a majority finds what was written under an earlier n.
+        // A majority read must also find majority writes that used an earlier N of the bucket.
         boolean includesEarlierN =
                 !bucket.earlierN().isEmpty()
                         && quorum.n() >= Math.min(bucket.n(), memberCount)
@@ -121,7 +129,9 @@ final class MapWritePreparation {
                 });
     }
 
-    /** The ring may have changed during the read. */
+    /**
+     * Starts the write if this node is still a replica; the ring may have changed during the read.
+     */
     private void write(Consumer<WriteOperation> start) {
         if (coordinator.isReplica(request.key(), quorum.n())) {
             start.accept(newWriteOperation());

@@ -41,7 +41,7 @@ record OrdinaryKeyListingSource(
         return new Page(entries, reply.resumeAfter());
     }
 
-    /** A listing asks for many partitions at once, and may itself be what fills the queue. */
+    /** A listing requests many partitions at once, so it may have caused the overload itself. */
     @Override
     public boolean isRetryable(PeerReply.Reason rejection) {
         return rejection == PeerReply.Reason.OVERLOADED;

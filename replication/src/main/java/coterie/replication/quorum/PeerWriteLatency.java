@@ -8,9 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long the fastest other replica usually takes to acknowledge a write. A local writer is late
- * only by comparison: if all disks are slow, or the machine is overloaded, forwarding gains
- * nothing.
+ * Tracks how long the fastest other replica usually takes to acknowledge a write. Local storage
+ * counts as slow only relative to that time: if all disks are slow, or the machine is overloaded,
+ * forwarding gains nothing.
  */
 final class PeerWriteLatency {
 
@@ -22,14 +22,14 @@ final class PeerWriteLatency {
     private final Map<NodeId, Long> lastAckNanos = new HashMap<>();
     private double meanNanos = MIN_SLOW_THRESHOLD_NANOS;
 
-    /** A peer has acknowledged a write. */
     void recordAck(NodeId peer, long nowNanos) {
         lastAckNanos.put(peer, nowNanos);
     }
 
     /**
-     * The one of these peers that has acknowledged a write most recently, or null if none has. A
-     * peer whose disk is stalled or full still responds to everything else.
+     * Returns the peer that acknowledged a write most recently, or null if none has. Only write
+     * acknowledgements count, because a peer with a stalled or full disk still replies to other
+     * requests.
      */
     @Nullable NodeId lastToAcknowledge(List<NodeId> peers) {
         return peers.stream()
@@ -42,7 +42,7 @@ final class PeerWriteLatency {
         meanNanos += SMOOTHING * (nanos - meanNanos);
     }
 
-    /** After waiting so long for the local writer, a write is better coordinated elsewhere. */
+    /** How long a write waits for local storage before it is redirected to another coordinator. */
     long slowThresholdNanos() {
         return Math.max(MIN_SLOW_THRESHOLD_NANOS, (long) (SLOW_THRESHOLD_MULTIPLIER * meanNanos));
     }

@@ -1,9 +1,9 @@
 package coterie.replication.quorum;
 
-/** The state of a quorum. It is final once it is no longer pending. */
+/** Whether a request has met its quorum, may still meet it, or cannot meet it. */
 enum QuorumProgress {
     PENDING,
     MET,
-    /** Too few replicas are left that could still answer. */
+    /** Too few replicas can still respond to meet the quorum. */
     IMPOSSIBLE
 }

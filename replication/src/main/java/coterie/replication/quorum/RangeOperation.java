@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Fills one page of a range read. It takes the values on which a {@link RangeQuorumRead} agrees,
- * and reads every other key alone. Those reads handle write-back, repair, intents and corruption.
+ * and reads each remaining key individually. Those reads handle write-back, repair, transaction
+ * intents and corruption.
  *
  * <p>It needs no timer, because it always waits for an operation that has the same deadline.
  */
@@ -26,7 +27,7 @@ public final class RangeOperation extends Operation<RangeOutcome> {
 
     private static final int MAX_CONCURRENT_KEY_READS = 16;
 
-    /** Keys and tombstones fill a replica's page too, however few bytes of values are wanted. */
+    /** A minimum is needed because keys and tombstones also count towards a replica's page size. */
     private static final int MIN_FETCH_BYTES = 64 << 10;
 
     private final RangeRequest request;
@@ -64,7 +65,8 @@ public final class RangeOperation extends Operation<RangeOutcome> {
     }
 
     private void fetch(KeyRange keys) {
-        // Pages double in a run of deleted keys.
+        // Requests one extra row for each deleted key so far, which doubles the page size with each
+        // fetch during a run of deleted keys.
         int rows =
                 Math.min(request.limit() - entries.size() + deletedKeyCount, RangeFetch.MAX_ROWS);
         int bytes =
@@ -149,6 +151,7 @@ public final class RangeOperation extends Operation<RangeOutcome> {
 
     @Override
     protected void onDeadline() {
-        throw new IllegalStateException("a range read sets no timer");
+        throw new IllegalStateException(
+                "unexpected deadline: a range read has no timer of its own");
     }
 }

@@ -31,12 +31,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Fetches the first keys of a range from a quorum of replicas in one epoch, and compares their
- * pages. The nearest replica sends values, and the others only stamps.
+ * pages. The nearest replica sends values, and the others only version stamps.
  */
 final class RangeQuorumRead extends Operation<Failure>
         implements PendingCalls.ReplyHandler<RangePage> {
 
-    /** A page may take this much longer than the point reads by which peers are timed. */
+    /**
+     * Added to the hedge delay, which is estimated from single-key reads, because a scan takes
+     * longer.
+     */
     private static final long SCAN_ALLOWANCE_NANOS = 20_000_000;
 
     private final RangeSource source;
@@ -47,7 +50,7 @@ final class RangeQuorumRead extends Operation<Failure>
     private final Deque<NodeId> uncontacted;
     private final Set<NodeId> nodesQueriedForValues = new TreeSet<>();
 
-    /** Those with values come first. Every quorum includes one of them. */
+    /** Pages with values come first. Every quorum includes at least one such page. */
     private final List<RangePage> pages = new ArrayList<>();
 
     private Round round;
@@ -56,7 +59,10 @@ final class RangeQuorumRead extends Operation<Failure>
     /** A key on any page, with its row if all pages have the same stamp for it. */
     record Candidate(Key key, @Nullable RangeRow unanimousRow) {}
 
-    /** The keys up to the end of the shortest page, beyond which one replica has said nothing. */
+    /**
+     * The keys up to the end of the shortest page. Later keys cannot be compared, because one
+     * replica has not sent them.
+     */
     record ComparedPage(List<Candidate> candidates, boolean hasMore, QuorumReceipt receipt) {}
 
     RangeQuorumRead(

@@ -26,7 +26,10 @@ public interface RangeSource {
     /** The preference lists that a read of one key would use now. */
     List<PreferenceList> preferenceLists(PartitionId partition);
 
-    /** The result for a key on which a quorum agrees, or null if it must still be read alone. */
+    /**
+     * Returns the result for a key on which a quorum agrees, or null if the key must still be read
+     * individually.
+     */
     RangeOutcome.@Nullable Entry resolveUnanimous(Key key, RangeRow row, QuorumReceipt receipt);
 
     /** Reads one key. Either listener may be called before this returns. */

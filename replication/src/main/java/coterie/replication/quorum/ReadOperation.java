@@ -51,17 +51,15 @@ final class ReadOperation extends Operation<ReadOutcome>
     private int wantedReplies;
     private Stage stage = Stage.GATHERING;
 
-    /** The stage of the read. */
     private enum Stage {
         GATHERING,
         WRITING_BACK,
-        /** The client has its answer, and replies still to come count for repair. */
+        /** The client has its response. Later replies are used only for read repair. */
         RESPONDED
     }
 
     /**
-     * @param replica this node's own
-     * @param quorum how many primaries the key has for it, and how many must answer
+     * @param replica the local replica
      */
     ReadOperation(
             ShardContext shard,
@@ -92,7 +90,10 @@ final class ReadOperation extends Operation<ReadOutcome>
         }
     }
 
-    /** Begins again by the ring in force, with the time that is left. */
+    /**
+     * Restarts the read on the new ring with the remaining timeout, unless it has already
+     * responded.
+     */
     @Override
     protected void onRingChanged() {
         if (stage != Stage.RESPONDED) {
@@ -104,8 +105,8 @@ final class ReadOperation extends Operation<ReadOutcome>
     }
 
     /**
-     * Asks until as many answers as are wanted are here or on their way; all, where it goes by
-     * several N.
+     * Sends reads until enough replies are received or pending. A joint quorum, which spans several
+     * values of N, queries all its replicas.
      */
     private void sendReads() {
         while (stage == Stage.GATHERING
@@ -119,8 +120,9 @@ final class ReadOperation extends Operation<ReadOutcome>
     }
 
     /**
-     * A primary; then a fallback for one that is out of reach, silent or has failed; in the end
-     * even a primary out of reach. Null where all have been asked.
+     * Returns the next node to query, or null if none remains. A sloppy read prefers responsive
+     * primaries, then fallbacks for unresponsive or failed primaries, and finally the unresponsive
+     * primaries.
      */
     private @Nullable Target nextTarget() {
         for (NodeId primary : rankedPrimaries) {
@@ -189,7 +191,7 @@ final class ReadOperation extends Operation<ReadOutcome>
         }
     }
 
-    /** Others are asked in the place of those that are silent, whose answers still count. */
+    /** Queries other nodes in place of those that have not replied. Late replies still count. */
     private void onSlowReplies() {
         if (stage == Stage.GATHERING) {
             round = round.markPendingTimedOut();
@@ -197,7 +199,10 @@ final class ReadOperation extends Operation<ReadOutcome>
         }
     }
 
-    /** The failure detector does not announce that an awaited primary has become unreachable. */
+    /**
+     * Polls, because the failure detector does not notify this operation when an awaited primary
+     * becomes unreachable.
+     */
     private void pollWhileGathering() {
         if (stage == Stage.GATHERING) {
             schedule(
@@ -229,7 +234,7 @@ final class ReadOperation extends Operation<ReadOutcome>
         boolean isFirstReply = stage == Stage.GATHERING && replies.isEmpty();
         if (isFirstReply && !hasMemoryFor(reply.record().siblings().heapBytes())) {
             shard().recordEvent(Event.REQUEST_SHED);
-            endWithoutResult(); // so that it waits for no other reply
+            endWithoutResult(); // do not wait for late replies
             respond(Failure.Overloaded.OVERLOADED);
             return;
         }
@@ -319,7 +324,7 @@ final class ReadOperation extends Operation<ReadOutcome>
                 .toList();
     }
 
-    /** Whether enough have answered, and none of them knew all that the client has seen. */
+    /** Whether the quorum is met, but the merged replies do not cover the client's context. */
     private boolean isClientContextUncovered() {
         CausalContext clientContext = request.minContext();
         return clientContext != null
@@ -366,7 +371,7 @@ final class ReadOperation extends Operation<ReadOutcome>
     }
 
     private void respondWithSiblings(Siblings merged, QuorumReceipt receipt) {
-        // A range read of a sloppy bucket asks only primaries, but needs no lease either.
+        // A range read of a sloppy bucket queries only primaries, but needs no lease either.
         if (quorum.isSloppy() || request.kind() == Quorum.Kind.SLOPPY || shard().mayServeStrict()) {
             respond(new ReadOutcome.Read(merged, receipt));
         } else {
@@ -375,13 +380,16 @@ final class ReadOperation extends Operation<ReadOutcome>
         }
     }
 
-    /** What a newcomer alone holds is lost if its coming is cancelled: no strict read shows it. */
+    /**
+     * A strict read must not return a value that only a joining node holds, because the value is
+     * lost if the join is cancelled.
+     */
     private boolean dependsOnJoiningNode() {
         NodeId joiningNode = shard().rings().metadata().membership().joiningNode();
         return joiningNode != null && !quorum.isSloppy() && replies.hasReplied(joiningNode);
     }
 
-    /** Whether every quorum of primaries will find it again, by whatever ring is in force. */
+    /** Whether every later quorum read will find the siblings, in any active ring. */
     private boolean isStoredOnQuorum(Siblings merged) {
         boolean hasSingleRing =
                 shard().rings().writePreferenceLists(request.key(), quorum.maxReplicaCount()).size()
@@ -419,7 +427,7 @@ final class ReadOperation extends Operation<ReadOutcome>
     }
 
     /**
-     * Late replies are waited for, as far as there is room, since whoever sends them may be behind.
+     * Waits for late replies if memory limits allow, because they may reveal more stale replicas.
      */
     private void repairUnlessAwaitingReplies() {
         boolean expectsLateReplies = !round.awaitedTargets().isEmpty() && remainingNanos() > 0;
@@ -435,7 +443,7 @@ final class ReadOperation extends Operation<ReadOutcome>
         Siblings merged = replies.merged();
         List<NodeId> stalePrimaries = replies.stalePrimaries(merged);
         if (round.isJointQuorum()) {
-            // Those that only an earlier n names get no new copies.
+            // Nodes that are primaries only under an earlier N are not repaired.
             stalePrimaries.retainAll(round.primaries().subList(0, round.quorum().n()));
         }
         if (!stalePrimaries.isEmpty() && !shard().activeOperations().readRepairLimiter().isFull()) {

@@ -38,7 +38,7 @@ final class ReadRepair extends ReplicationOperation<Long> {
         countReply();
     }
 
-    /** Whoever is behind then will be found by the next read. */
+    /** Gives up. The next read will detect any replica that is still stale. */
     @Override
     protected void onRingChanged() {
         finish(bytes);

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The replicas' replies to one read, and their merge. */
 final class ReadReplies {
-    /** Smaller values are sent as cheaply as they are digested twice. */
+    /** Sending a smaller record costs no more than computing its digest on both nodes. */
     static final int MIN_RECORD_BYTES_FOR_DIGEST = 8 << 10;
 
     private final Map<Target, CausalContext> contexts = new LinkedHashMap<>();
@@ -26,11 +26,10 @@ final class ReadReplies {
     private @Nullable ReplicatedRecord firstRecord;
 
     /**
-     * Takes a reply.
+     * Merges a reply.
      *
-     * @param from who replies, and in whose place it was asked
-     * @throws coterie.storage.version.DivergedException if it contradicts another one; it is not
-     *     taken then
+     * @throws coterie.storage.version.DivergedException if the reply contradicts an earlier one, in
+     *     which case it is not added
      */
     void add(Target from, PeerReply.ReadReply reply) {
         ReplicatedRecord record =
@@ -42,8 +41,8 @@ final class ReadReplies {
     }
 
     /**
-     * The digest of the first reply, which no later one need repeat; null where there is none, or a
-     * small one.
+     * Returns the digest of the first reply's record, so that replicas with the same record need
+     * not send it. Returns null if there is no reply yet, or the record is small.
      */
     @Nullable VersionDigest knownDigest(Key key) {
         return firstRecord == null
@@ -56,27 +55,28 @@ final class ReadReplies {
         return firstRecord == null;
     }
 
-    /** Whether the primary has replied. */
     boolean hasReplied(NodeId primary) {
         return contexts.containsKey(Target.primary(primary));
     }
 
-    /** All that they say together. */
     Siblings merged() {
         return merged;
     }
 
-    /** The largest N that any of them knows of, 0 if none holds a record. */
+    /** The largest N in any reply, or 0 if no replica holds a record. */
     int replicaCount() {
         return replicaCount;
     }
 
-    /** The primaries that hold all of the siblings, or have superseded them. */
+    /** Returns the primaries whose replies contain or supersede all the siblings. */
     List<NodeId> upToDatePrimaries(Siblings siblings) {
         return primaries(siblings, true);
     }
 
-    /** The primaries that lack something of the siblings: those to repair. */
+    /**
+     * Returns the primaries whose replies do not cover the siblings, and which therefore need
+     * repair.
+     */
     List<NodeId> stalePrimaries(Siblings siblings) {
         return primaries(siblings, false);
     }
@@ -91,7 +91,7 @@ final class ReadReplies {
         return nodes;
     }
 
-    /** The primary has since stored all of the siblings. */
+    /** Records that the primary has stored the siblings since it replied. */
     void markRepaired(NodeId primary, Siblings siblings) {
         contexts.computeIfPresent(
                 Target.primary(primary), (_, context) -> context.join(siblings.context()));

@@ -10,21 +10,20 @@ import java.util.List;
 /**
  * The replicas of a key in one ring, and how many of them must respond.
  *
- * @param quorum of the primaries
- * @param primaries as many as the quorum's N
+ * @param primaries exactly N nodes
  * @param fallbacks the nodes that may replace primaries, in order; empty for a strict quorum
  */
 record ReplicaSet(Quorum quorum, List<NodeId> primaries, List<NodeId> fallbacks) {
 
     ReplicaSet {
         if (primaries.size() != quorum.n()) {
-            throw new IllegalArgumentException(primaries.size() + " primaries for " + quorum);
+            throw new IllegalArgumentException(
+                    "primary count " + primaries.size() + " differs from the N of " + quorum);
         }
     }
 
     /**
-     * @param spec of the request; where the list has fewer primaries, they count as N, and where it
-     *     has more, the first N count
+     * Takes the first N primaries of the list. If the list has fewer, N is reduced to their number.
      */
     static ReplicaSet of(PreferenceList list, QuorumSpec spec) {
         Quorum quorum = spec.resolve(list.n());
@@ -34,7 +33,7 @@ record ReplicaSet(Quorum quorum, List<NodeId> primaries, List<NodeId> fallbacks)
                 spec.isSloppy() ? list.fallbacks() : List.of());
     }
 
-    /** A majority of the first n of the list, or of all where it is shorter. */
+    /** Requires a majority of the list's first n nodes, or of the whole list if it is shorter. */
     static ReplicaSet majorityOf(PreferenceList list, int n) {
         int size = Math.min(n, list.size());
         return new ReplicaSet(

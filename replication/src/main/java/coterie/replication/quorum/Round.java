@@ -18,10 +18,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The immutable quorum state of one round of a request: the key's replicas in the active rings, and
- * the status of each node that was contacted. All quorum arithmetic is in this class.
+ * the state of each node that was contacted. All quorum arithmetic is in this class.
  *
- * <p>There are N places, one per primary. A place is filled by the primary's response or, in a
- * sloppy quorum, by that of a fallback that replaces it. Each node fills at most one place.
+ * <p>A replica set has N <em>positions</em>, one per primary. A position is filled by the primary's
+ * response or, in a sloppy quorum, by the response of a fallback that replaces it. Each node fills
+ * at most one position.
  *
  * <p>During a ring change, a write needs a quorum in each ring. A node that is a primary in both
  * counts in both (as in the joint quorums of Lamport, Malkhi and Zhou, "Vertical Paxos", PODC 2009,
@@ -34,7 +35,8 @@ final class Round {
     private final ReplicaReport[] reports;
 
     /**
-     * @param replicaSets of each of which the quorum must answer: one for each ring and each N
+     * @param replicaSets one set for each ring and each value of N; the request needs a quorum in
+     *     all of them
      */
     Round(List<ReplicaSet> replicaSets) {
         this(replicaSets, union(replicaSets), new ReplicaReport[0]);
@@ -47,7 +49,7 @@ final class Round {
     }
 
     /**
-     * @param lists the key's preference lists, one for each ring that the request goes by
+     * @param lists the key's preference lists, one for each ring that the request uses
      */
     static Round of(List<PreferenceList> lists, QuorumSpec quorum) {
         List<ReplicaSet> replicaSets = new ArrayList<>(lists.size());
@@ -73,12 +75,12 @@ final class Round {
     }
 
     /**
-     * The next round, in which the target's node stands so.
+     * Returns a copy in which the target's node has this state.
      *
-     * @param state {@code PENDING} when it is asked; {@code OK} when it has answered; {@code
-     *     TIMEOUT} when it is silent and may answer yet; {@code UNVERIFIED} when its answer counts
-     *     only where no better one can come, and not at all in a strict quorum; else why no answer
-     *     will come
+     * @param state {@code PENDING} when the request is sent; {@code OK} after a successful
+     *     response; {@code TIMEOUT} if the response is overdue but may still arrive; {@code
+     *     UNVERIFIED} if the response may lack writes, so that it counts only as a last resort in a
+     *     sloppy quorum; otherwise the reason for the failure
      */
     Round withState(Target target, ReplicaState state) {
         ReplicaReport[] updated =
@@ -93,12 +95,14 @@ final class Round {
         return new Round(replicaSets, primaries, updated);
     }
 
-    /** The next round, in which a node stands so that was asked. */
+    /** Returns a copy in which an already contacted node has this state. */
     Round withState(NodeId node, ReplicaState state) {
         return withState(targetOf(node), state);
     }
 
-    /** The next round, in which all who were to have answered by now are silent. */
+    /**
+     * Returns a copy in which all pending nodes have timed out. Their responses may still arrive.
+     */
     Round markPendingTimedOut() {
         ReplicaReport[] updated = reports.clone();
         for (int i = 0; i < updated.length; i++) {
@@ -109,7 +113,10 @@ final class Round {
         return new Round(replicaSets, primaries, updated);
     }
 
-    /** How the request stands. */
+    /**
+     * Returns {@code MET} if every replica set has its quorum, {@code IMPOSSIBLE} if some set can
+     * no longer reach it, and otherwise {@code PENDING}.
+     */
     QuorumProgress progress() {
         QuorumProgress progress = QuorumProgress.MET;
         for (ReplicaSet set : replicaSets) {
@@ -132,18 +139,22 @@ final class Round {
     }
 
     /**
-     * The number of a replica set's places in each state.
+     * The number of a replica set's positions in each state.
      *
-     * @param unverified places with a possibly incomplete reply, in a sloppy quorum
+     * @param unverified positions whose response may lack writes; always 0 unless the quorum is
+     *     sloppy
      */
     private record PositionCounts(int filled, int pending, int timedOut, int unverified) {
 
-        /** How many answers there are. Unsure ones count where nobody else is awaited. */
+        /**
+         * The responses that count now. Unverified responses count only when no position is
+         * pending.
+         */
         int received() {
             return pending == 0 ? filled + unverified : filled;
         }
 
-        /** How many answers there can be yet. */
+        /** The highest number of responses that can still be reached. */
         int possible() {
             return filled + pending + timedOut + unverified;
         }
@@ -166,13 +177,19 @@ final class Round {
         return new PositionCounts(filled, pending, timedOut, unverified);
     }
 
-    /** How the primary's place stands; {@code PENDING} where nobody was asked, too. */
+    /**
+     * Returns the state of the primary's position, which is also {@code PENDING} before any node is
+     * contacted.
+     */
     private ReplicaState positionState(NodeId primary) {
         ReplicaReport report = bestReportFor(primary);
         return report == null ? ReplicaState.PENDING : report.state();
     }
 
-    /** Of those who were asked for the place, the one that promises most; null for nobody. */
+    /**
+     * Returns the highest-ranked report among the primary and its fallbacks, or null if none of
+     * them was contacted.
+     */
     private @Nullable ReplicaReport bestReportFor(NodeId primary) {
         ReplicaReport best = null;
         for (ReplicaReport report : reports) {
@@ -195,7 +212,7 @@ final class Round {
         };
     }
 
-    /** Whether no answer can come any more that would fill a place. */
+    /** Whether no further response can fill a position. */
     boolean isComplete() {
         for (NodeId primary : primaries) {
             ReplicaState state = positionState(primary);
@@ -206,7 +223,7 @@ final class Round {
         return true;
     }
 
-    /** How many places of the first set are filled, or will be if whoever was asked answers. */
+    /** Counts the positions of the first replica set that are filled or have a pending request. */
     int receivedOrPendingCount() {
         int count = 0;
         for (NodeId primary : replicaSets.getFirst().primaries()) {
@@ -221,8 +238,8 @@ final class Round {
     }
 
     /**
-     * The primaries in whose place another node is to be asked: nobody was, or whoever was is
-     * silent or has failed.
+     * Returns the primaries whose position has neither a response nor a pending request: no node
+     * was contacted for it, or all have timed out or failed.
      */
     List<NodeId> primariesNeedingFallback() {
         List<NodeId> needingFallback = new ArrayList<>(0);
@@ -238,8 +255,8 @@ final class Round {
     }
 
     /**
-     * The next fallback that may take the primary's place, or null if none is left. The order is
-     * the same at every coordinator, so that a read finds those on whom a write fell back.
+     * Returns the next fallback that may replace the primary, or null if none remains. All
+     * coordinators use the same order, so that a read queries the fallbacks that a write used.
      */
     @Nullable Target nextFallbackFor(NodeId primary, Predicate<NodeId> isEligible) {
         for (ReplicaSet set : replicaSets) {
@@ -263,17 +280,19 @@ final class Round {
         return false;
     }
 
-    /** In which place the node was asked. */
+    /**
+     * Returns the role in which the node was contacted: as a primary, or as the fallback for one.
+     */
     Target targetOf(NodeId node) {
         for (ReplicaReport report : reports) {
             if (report.replica().node().equals(node)) {
                 return report.replica();
             }
         }
-        throw new IllegalStateException(node + " was not asked");
+        throw new IllegalStateException(node + " was not contacted");
     }
 
-    /** Those who were asked for a place and may still answer. */
+    /** Returns the targets that were contacted for a position and may still respond. */
     List<Target> awaitedTargets() {
         List<Target> awaited = new ArrayList<>(reports.length);
         for (ReplicaReport report : reports) {
@@ -287,22 +306,25 @@ final class Round {
         return awaited;
     }
 
-    /** The quorum of the first set, by which clients know the request. */
+    /** The quorum of the first replica set, which is the one reported to clients. */
     Quorum quorum() {
         return replicaSets.getFirst().quorum();
     }
 
-    /** All that have a place: those of the first set, then the others. */
+    /** The primaries of all replica sets, starting with those of the first set. */
     List<NodeId> primaries() {
         return primaries;
     }
 
-    /** Whether the primary's place is filled. */
+    /** Whether the primary, or a fallback for it, has responded successfully. */
     boolean isPositionFilled(NodeId primary) {
         return positionState(primary) == ReplicaState.OK;
     }
 
-    /** Whose answers count, in the order in which they came. */
+    /**
+     * Returns the targets whose responses count towards the quorum, in order of arrival. Unverified
+     * responses come last, if they are needed.
+     */
     List<Target> countedTargets() {
         List<Target> counted = new ArrayList<>(reports.length);
         List<Target> unverified = new ArrayList<>(0);
@@ -322,12 +344,15 @@ final class Round {
         return List.copyOf(counted);
     }
 
-    /** On what an answer rests that is given now. */
+    /** Builds the receipt that tells the client which replicas responded. */
     QuorumReceipt receipt(NodeId coordinator, Epoch epoch) {
         return new QuorumReceipt(countedTargets(), quorum().required(), coordinator, epoch);
     }
 
-    /** The failure to tell the client, as things stand. */
+    /**
+     * Builds the failure for the client, with the counts of the first replica set that lacks its
+     * quorum.
+     */
     Failure.QuorumNotMet quorumNotMet(Failure.Outcome outcome) {
         List<ReplicaReport> primaryReports = new ArrayList<>(primaries.size());
         for (NodeId primary : primaries) {
@@ -348,12 +373,12 @@ final class Round {
                 outcome);
     }
 
-    /** Whether it needs a quorum in more than one set. */
+    /** Whether the request needs a quorum in more than one replica set. */
     boolean isJointQuorum() {
         return replicaSets.size() > 1;
     }
 
-    /** How many primaries the largest set has. */
+    /** The largest N of any replica set. */
     int maxReplicaCount() {
         int largestN = 0;
         for (ReplicaSet set : replicaSets) {

@@ -18,10 +18,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * A session's write, which reads first so that it replaces what a majority holds rather than what
- * its coordinator holds. A coordinator that missed the session's last write would otherwise delete
- * nothing, leave a tombstone beside a new value, or lose to an older write because its clock is
- * slow.
+ * A write with session guarantees. It first reads from a majority, so that it supersedes their
+ * values and not only the coordinator's. A coordinator that missed the session's last write would
+ * otherwise delete nothing, leave a tombstone beside a new value, or lose to an older write because
+ * its clock is slow.
  */
 record SessionWrite(
         Coordinator coordinator,
@@ -31,8 +31,8 @@ record SessionWrite(
         Consumer<WriteOutcome> listener) {
 
     /**
-     * Where siblings are kept, a context says all that the write replaces. The coordinator of a
-     * map's update reads by itself.
+     * No read is needed in a bucket with siblings if the write has a context, which already defines
+     * what it replaces. For a map update, {@link MapWritePreparation} does the read.
      */
     static boolean needsRead(PutRequest request, BucketProperties bucket) {
         return request.action() instanceof KeyWrite.Store
@@ -71,7 +71,10 @@ record SessionWrite(
         new ReadOperation(shard, localReplica, read, majority, onRead).start();
     }
 
-    /** The write as a replica would apply it that held these siblings. */
+    /**
+     * Returns the request adjusted so that it has the same effect as on a replica that holds these
+     * siblings.
+     */
     private PutRequest requestThatSupersedes(Siblings siblings) {
         Sibling latestSibling = siblings.lastWritten();
         if (latestSibling == null) {

@@ -28,10 +28,9 @@ final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMe
     private Round round;
 
     /**
-     * @param replies what the read found, and will answer
-     * @param quorum of the read
-     * @param listener hears null once R primaries hold it, or the failure; nothing where the ring
-     *     changes meanwhile, since the read begins again then
+     * @param replies the read's replies, whose merge is written back
+     * @param listener receives null once R primaries hold the merge, or else the failure. It is not
+     *     called after a ring change, which restarts the read
      */
     WriteBack(
             ShardContext shard,

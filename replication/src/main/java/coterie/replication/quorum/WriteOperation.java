@@ -41,9 +41,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The node merges the write and creates its dot. It sends the merged record to the other
  * primaries while its own disk syncs, so a write that waits for all of them has the latency of one
- * sync rather than two. In a sloppy quorum, a fallback replaces an unreachable or silent primary,
- * and stores the record as a hint. The client gets its response once W places are filled. This node
- * stores a hint for each primary that then has neither the record nor a fallback.
+ * sync rather than two. In a sloppy quorum, a fallback replaces an unreachable or unresponsive
+ * primary, and stores the record as a hint. The client gets its response after W acknowledgements,
+ * as counted by {@link Round}. This node stores a hint for each primary that ends up with neither
+ * the record nor a fallback.
  */
 final class WriteOperation extends ReplicationOperation<WriteOutcome> implements UpdateListener {
 
@@ -65,10 +66,9 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     private boolean hasPeerAcknowledged;
 
     /**
-     * @param self this node as a primary, or the primary for which it stands in
-     * @param quorum how many replicas shall hold it, and how many must acknowledge
-     * @param mayForward whether another replica may coordinate it in this one's place: not if it
-     *     has made its hop
+     * @param self this node, as a primary or as the fallback for one
+     * @param mayForward whether the write may be redirected to another coordinator; false if it was
+     *     already forwarded once
      */
     WriteOperation(
             Coordinator coordinator,
@@ -103,7 +103,8 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                         request.context(),
                         shard().environment().wallMillis(),
                         quorum.maxReplicaCount(),
-                        // A request id must outlive a step of the clocks.
+                        // Uses the latest possible time, so that a clock jump cannot expire a
+                        // request id early.
                         update.hasRequestId()
                                 ? shard().clusterClock().upperBoundMillis()
                                 : shard().clusterClock().millis()));
@@ -131,8 +132,9 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     /**
-     * Replaces all that this node holds, at a later time. What it keeps for other primaries counts
-     * where it stands in for one: the slot of its hint alone may lack the last write.
+     * Replaces every value of the key on this node, with a later timestamp. A fallback first reads
+     * its hints for all primaries, because the latest write may be in the hint for a different
+     * primary.
      */
     private void storeLastWriteWins(Value value, long wallMillis) {
         if (self.isPrimary()) {
@@ -150,7 +152,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     /**
-     * @param hintedSiblings what is to be replaced though it may not be in the slot
+     * @param hintedSiblings values to replace in addition to those in the record being written
      */
     private void storeLastWriteWins(Value value, Siblings hintedSiblings, long wallMillis) {
         CausalContext context = request.context();
@@ -219,9 +221,9 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     /**
-     * Begins again by the rings in force, if the client has no answer yet: the same object, with
-     * the same dot, goes to all their primaries. It is stored here once more, too: what was a hint
-     * may have been delivered and removed meanwhile.
+     * Restarts replication on the new rings if the client has no response yet. The same record,
+     * with the same dot, goes to all their primaries. It is also stored locally again, because a
+     * local hint may have been delivered and removed meanwhile.
      */
     @Override
     protected void onRingChanged() {
@@ -234,7 +236,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         }
     }
 
-    /** The record's size is not known before the writer's turn, after which none can be shed. */
+    /**
+     * The storage writer calls this just before the merge. That is the last chance to shed the
+     * write, although the record's size is not known until afterwards.
+     */
     @Override
     public boolean isCallerWaiting() {
         return (redirect == null || !redirect.isWithdrawn())
@@ -286,7 +291,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         }
     }
 
-    /** First to all in reach: that a quorum cannot be met must not keep the write from them. */
+    /**
+     * Sends to connected nodes first, so that they get the write even if the others make the quorum
+     * fail immediately.
+     */
     private void sendTo(List<Target> targets) {
         for (boolean isConnected : new boolean[] {true, false}) {
             for (Target target : targets) {
@@ -309,7 +317,9 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         }
     }
 
-    /** Fallbacks are asked in the place of those that are silent, whose answers still count. */
+    /**
+     * Sends the write to fallbacks for the nodes that have not replied. Late replies still count.
+     */
     private void onSlowReplies() {
         if (!hasResponded) {
             round = round.markPendingTimedOut();
@@ -321,7 +331,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         }
     }
 
-    /** Has the next fallback take the primary's place; false if there is none. */
+    /** Sends the write to the next fallback for the primary. Returns false if there is none. */
     private boolean tryFallback(NodeId primary) {
         Target fallback = WritePlan.nextFallbackFor(shard(), primary, round);
         if (fallback != null) {
@@ -421,8 +431,8 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     /**
-     * With a strict quorum, only under the lease: else the ring may have moved on by two steps, and
-     * those who acknowledged be none of those that matter any more.
+     * A strict write succeeds only under a ring lease. Without one, the ring may be two steps
+     * ahead, and reads may no longer use the replicas that acknowledged.
      */
     private WriteOutcome outcomeAfterQuorum() {
         if (!quorum.isSloppy() && !shard().mayServeStrict()) {
@@ -453,7 +463,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         }
     }
 
-    /** Leaves a hint for every primary whose place is not filled, and ends. */
+    /**
+     * Stores a hint for each primary that has not acknowledged, either directly or through a
+     * fallback.
+     */
     private void storeHintsAndEnd() {
         for (NodeId primary : round.primaries()) {
             if (!round.isPositionFilled(primary)) {

@@ -17,10 +17,10 @@ final class WritePlan {
     private WritePlan() {}
 
     /**
-     * The round in which all of them are awaited. Where this node has stood in for a primary and
-     * has become one itself, it gets the write as one.
+     * Returns a round in which all targets are pending. If this node began as a fallback and a ring
+     * change has made it a primary, it is targeted as a primary.
      *
-     * @param self this node as a primary, or the primary for which it stands in
+     * @param self this node, as a primary or as the fallback for one
      */
     static Round of(ShardContext shard, Key key, QuorumSpec quorum, Target self) {
         Round plan =
@@ -43,14 +43,17 @@ final class WritePlan {
         return node.equals(shard.self()) || shard.isResponsive(node);
     }
 
-    /** The next fallback for the primary, or null if there is none. */
+    /** Returns null if no fallback remains or hints are disabled. */
     static @Nullable Target nextFallbackFor(ShardContext shard, NodeId primary, Round plan) {
         return shard.areHintsEnabled()
                 ? plan.nextFallbackFor(primary, node -> canBeFallback(shard, node))
                 : null;
     }
 
-    /** One that comes or goes may be gone before it has brought away what it was to keep. */
+    /**
+     * Excludes joining and leaving nodes, which could leave the cluster before they deliver the
+     * hint.
+     */
     private static boolean canBeFallback(ShardContext shard, NodeId node) {
         return shard.rings().topology().isActiveInAllRings(node)
                 && !node.equals(shard.self())

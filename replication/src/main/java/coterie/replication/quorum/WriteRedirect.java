@@ -45,8 +45,8 @@ final class WriteRedirect {
     }
 
     /**
-     * Whether the write can succeed without this replica. A delete stays here, because without a
-     * context it removes what its coordinator has.
+     * Whether the write can succeed without this replica. A delete is not redirected, because
+     * without a context it deletes only the values that its coordinator stores.
      */
     boolean canBypassSlowDisk(Quorum quorum) {
         return !request.action().isDelete() && quorum.required() < quorum.n();
@@ -100,7 +100,7 @@ final class WriteRedirect {
                 .start();
     }
 
-    /** If the other replica did nothing, the write waits for the local storage after all. */
+    /** If the other replica did not apply the write, retries it on the local storage. */
     private void onOutcome(WriteOutcome outcome, long remainingNanos) {
         if (outcome instanceof WriteOutcome.Written(_, _, Long millis) && millis != null) {
             coordinator.clock().recordIssued(millis);

@@ -25,22 +25,23 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules anti-entropy repair of a shard's partitions. It compares each partition with each peer
- * once per round, and runs a pending repair as soon as the peer is reachable.
+ * Schedules anti-entropy repair of a shard's partitions. It runs a {@link RepairSession} for each
+ * pair of partition and peer once per round, and runs a pending repair as soon as the peer is
+ * reachable.
  *
- * <p>Many pairs may compare their roots at once, which takes one request each. Only a few may
- * proceed to the expensive stages. The least recently compared go first, so that rounds in quick
- * succession starve no pair.
+ * <p>Many sessions may compare their Merkle roots at once, which takes one request each. Only a few
+ * are <em>admitted</em> to the expensive later stages. The least recently compared pairs go first,
+ * so that rounds in quick succession starve no pair.
  */
 public final class AntiEntropy {
 
-    /** The most exchanges of one shard in progress. */
+    /** The maximum number of concurrent sessions per shard. */
     static final int MAX_SESSIONS = 64;
 
-    /** The most of them that have gone beyond the roots. */
+    /** The maximum number of sessions that are past the root comparison. */
     static final int MAX_ADMITTED_SESSIONS = 4;
 
-    /** How often what is owed is tried again. */
+    /** The interval at which pending repairs are retried. */
     static final long RETRY_NANOS = 3_000_000_000L;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -60,9 +61,6 @@ public final class AntiEntropy {
     private volatile boolean hasPeers;
     private volatile AntiEntropyStatus status = AntiEntropyStatus.NONE;
 
-    /**
-     * @param partitions those of the shard
-     */
     public AntiEntropy(
             RepairContext repairContext,
             DroppedHintRepair droppedHintRepair,
@@ -92,8 +90,8 @@ public final class AntiEntropy {
     }
 
     /**
-     * The shard goes by another epoch: what was verified was verified by the replicas of then, and
-     * a round that is in progress begins again with those of now.
+     * Discards earlier verifications, which apply only to the old replicas, and restarts a round in
+     * progress with the new replicas.
      */
     public void onRingChanged() {
         rebuildPairs();
@@ -115,7 +113,9 @@ public final class AntiEntropy {
         private RepairSession.@Nullable Result lastVerifiedSession;
         private long verifiedAtMillis;
 
-        /** What was told of the pair before is still told, but proves nothing any more. */
+        /**
+         * Copies the previous epoch's status for reporting and ordering, but not its verification.
+         */
         PairState(CommonRecords commonRecords, @Nullable PairState previous) {
             this.commonRecords = commonRecords;
             if (previous != null) {
@@ -126,7 +126,10 @@ public final class AntiEntropy {
         }
     }
 
-    /** Notes what is owed after an empty start, and begins with what is owed at all. */
+    /**
+     * Rebuilds untrusted trees, records the repairs that an empty start requires, and starts all
+     * pending repairs.
+     */
     public void start() {
         for (PartitionId partition : partitions) {
             if (shard.placement().isReplica(partition, shard.self())) {
@@ -150,8 +153,8 @@ public final class AntiEntropy {
     }
 
     /**
-     * Notes what is owed since this shard started empty, or turned out to have forgotten something.
-     * Again, if the disk failed to take it.
+     * Durably records a pending repair with every peer if this shard started empty or was rolled
+     * back. It is called periodically, in case the disk write fails.
      */
     private void recordDataLossRepairs() {
         if (shard.engine().mayHaveLostData()) {
@@ -180,7 +183,6 @@ public final class AntiEntropy {
         shard.environment().schedule(RETRY_NANOS + jitter, this::retryPendingRepairsPeriodically);
     }
 
-    /** A peer is there again. */
     public void onPeerReachable() {
         runPendingRepairs();
     }
@@ -199,8 +201,8 @@ public final class AntiEntropy {
     }
 
     /**
-     * Whether the partition has been verified with every other replica by exchanges that began
-     * within so much time. Those that are missing begin, where the peer is in reach.
+     * Whether the partition has been verified with every other replica by sessions that began in
+     * the last {@code withinMillis}. Starts the missing sessions with responsive peers.
      */
     boolean isVerifiedWithAll(PartitionId partition, long withinMillis) {
         long now = shard.environment().nanos();
@@ -227,7 +229,7 @@ public final class AntiEntropy {
         return allVerified;
     }
 
-    /** Begins a round, in the place of the one that may be in progress. */
+    /** Starts a round, replacing any round in progress. */
     public void startRound(int round) {
         unfinishedPairs = new TreeSet<>(pairStates.keySet());
         scheduledPairs.clear();
@@ -255,7 +257,7 @@ public final class AntiEntropy {
                 markFinished(pair, RepairSession.Outcome.UNREACHABLE);
             }
         }
-        // However often a pair is asked for while it is compared, it is compared once more.
+        // A pair that is requested while its session is running gets one more session afterwards.
         urgentPairs.addAll(deferredUrgent);
         scheduledPairs.addAll(deferred);
     }
@@ -267,7 +269,7 @@ public final class AntiEntropy {
     private PairState stateOf(PartitionPeer pair) {
         PairState state = pairStates.get(pair);
         if (state == null) {
-            throw new IllegalArgumentException("nothing in common: " + pair);
+            throw new IllegalArgumentException("partition is not shared with the peer: " + pair);
         }
         return state;
     }
@@ -294,7 +296,10 @@ public final class AntiEntropy {
         return isAdmitted;
     }
 
-    /** One of a partition at a time, for what one peer brings another one need not bring again. */
+    /**
+     * Admits one session per partition at a time, so that several peers do not send the same
+     * records.
+     */
     private boolean tryAdmit(PartitionPeer pair) {
         return admittedByPartition.size() < MAX_ADMITTED_SESSIONS
                 && admittedByPartition.putIfAbsent(pair.partition(), pair) == null;
@@ -302,7 +307,8 @@ public final class AntiEntropy {
 
     private void admitWaiting() {
         for (PartitionPeer pair : List.copyOf(awaitingAdmission.keySet())) {
-            // One that is let on may end at once, and let on others before this loop comes to them.
+            // An admitted session may end immediately, and admit others before this loop reaches
+            // them.
             if (awaitingAdmission.containsKey(pair) && tryAdmit(pair)) {
                 awaitingAdmission.remove(pair).run();
             }
@@ -358,10 +364,10 @@ public final class AntiEntropy {
     }
 
     /**
-     * The directory is older than what others remember of it, so it counts as an empty one does,
-     * with all that it still holds.
+     * Marks the shard as possibly having lost data, but keeps its records. Called when the data
+     * directory is older than peers remember it.
      *
-     * @param onDurable run once the disk knows that; perhaps more than once
+     * @param onDurable runs once this is recorded on disk, possibly more than once
      */
     public void onRollbackDetected(Runnable onDurable) {
         Environment.Timer retryTimer =
@@ -376,7 +382,7 @@ public final class AntiEntropy {
                         });
     }
 
-    /** Whether nothing is owed from an empty start; from any thread. */
+    /** Whether no repair from an empty start is pending. Thread-safe. */
     public boolean isVerified() {
         boolean hasUnrecordedRepairs = shard.engine().mayHaveLostData() && hasPeers;
         return !hasUnrecordedRepairs
@@ -385,12 +391,12 @@ public final class AntiEntropy {
                                 pendingRepair.reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS);
     }
 
-    /** How far the last round has come; from any thread. */
+    /** The progress of the latest round. Thread-safe. */
     public AntiEntropyStatus status() {
         return status;
     }
 
-    /** What is known of each pair, in their order. */
+    /** Returns the status of each pair, ordered by partition and peer. */
     public List<PeerRepairStatus> peerStatuses() {
         List<PeerRepairStatus> statuses = new ArrayList<>(pairStates.size());
         pairStates.forEach((pair, state) -> {
@@ -405,7 +411,7 @@ public final class AntiEntropy {
         return statuses;
     }
 
-    /** The last exchange with the peer that verified the partition, or null if none has. */
+    /** Returns the result of the last session that verified the pair, or null if none has. */
     RepairSession.@Nullable Result lastVerifiedSession(PartitionPeer pair) {
         return stateOf(pair).lastVerifiedSession;
     }

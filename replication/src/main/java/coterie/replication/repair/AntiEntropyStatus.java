@@ -1,12 +1,13 @@
 package coterie.replication.repair;
 
 /**
- * The progress of this node's current or latest anti-entropy round.
+ * The progress of this node's current or latest anti-entropy round. An exchange is one {@link
+ * RepairSession}.
  *
  * @param round the number of the last round that began, 0 before the first one
  * @param running whether the round is in progress
- * @param exchangesDone the round's finished comparisons, successful or not
- * @param exchangesTotal all comparisons of the round
+ * @param exchangesDone the round's finished sessions, successful or not
+ * @param exchangesTotal all sessions of the round
  * @param keysRepaired keys that have been repaired since the round began
  * @param falseRepairs keys that seemed to differ since then, but were equal
  */
@@ -18,10 +19,10 @@ public record AntiEntropyStatus(
         long keysRepaired,
         long falseRepairs) {
 
-    /** Before the first round. */
+    /** The status before the first round. */
     public static final AntiEntropyStatus NONE = new AntiEntropyStatus(0, false, 0, 0, 0, 0);
 
-    /** Of two shards together. */
+    /** Combines the statuses of two shards. */
     public AntiEntropyStatus plus(AntiEntropyStatus other) {
         return new AntiEntropyStatus(
                 Math.max(round, other.round),

@@ -7,22 +7,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the records of a partition that two replicas must both hold, by a minimum replication
- * factor.
+ * Selects the records of a partition that two replicas must both hold, by a minimum replica count
+ * (N).
  *
- * <p>The replica at index i of the preference list holds the records with more than i copies. Two
- * replicas therefore share the records with more than max(i, j) copies.
- *
- * @param partition the partition
- * @param peer the other replica
- * @param minReplicaCount the minimum replication factor
+ * <p>The replica at index i of the preference list holds the records whose N exceeds i. Two
+ * replicas therefore share the records whose N exceeds max(i, j).
  */
 public record CommonRecords(PartitionId partition, NodeId peer, int minReplicaCount) {
 
     /**
-     * What two nodes have in common, or null if one of them is no replica.
+     * Returns the records that two nodes share, or null unless they are two different replicas.
      *
-     * @param replicas all that may be one, in the order of the preference list, at most {@value
+     * @param replicas all possible replicas in preference order, at most {@value
      *     StoredRecord#MAX_REPLICA_COUNT}
      */
     public static @Nullable CommonRecords of(

@@ -29,8 +29,9 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Keeps counters small, by the rules of {@link CounterFolding} and the proof that also purges
- * tombstones. Only a partition's first primary folds, because two folds could share a total.
+ * Keeps map counters small by summing their partial totals into one, which is called {@link
+ * CounterFolding}. It relies on the same {@link PurgeProof} as tombstone purging. Only a
+ * partition's first primary folds, because two concurrent folds could count a total twice.
  */
 final class CounterCompactor {
 
@@ -87,7 +88,7 @@ final class CounterCompactor {
         nextPage.accept(0);
     }
 
-    /** Responds to the first primary. */
+    /** Serves a request from the first primary. */
     void serve(RepairRequest.FoldTotals request, Consumer<PeerReply> listener) {
         Consumer<List<CounterSubtotalVersion>> replyWithTotals =
                 totals ->
@@ -127,8 +128,9 @@ final class CounterCompactor {
     }
 
     /**
-     * Asks the other replicas of one map, folds here what all have named, and has them list their
-     * totals again. The fold spreads with the next write or repair.
+     * Collects one map's final totals from the other replicas, locally folds those that all
+     * replicas reported, and then tells the replicas to list their totals again. The folded map
+     * spreads with the next write or repair.
      */
     private final class FoldProposal extends Operation<Void> implements UpdateListener {
 

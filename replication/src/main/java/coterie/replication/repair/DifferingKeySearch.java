@@ -11,9 +11,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the keys that differ under a range of leaves, in bounded batches. Each batch is compared
- * twice, with a pause between, and a key counts only if it differs both times. This ignores writes
- * that have reached one replica and are in flight to the other.
+ * Finds the keys that differ under a range of Merkle tree leaves, in bounded batches. Each batch is
+ * compared twice, with a pause between, and a key counts only if it differs both times. This
+ * ignores writes that have reached one replica and are in flight to the other.
  */
 final class DifferingKeySearch {
 
@@ -27,7 +27,7 @@ final class DifferingKeySearch {
     private RepairSession.@Nullable Outcome failure;
 
     /**
-     * @param listener hears of each lot
+     * @param listener is called after each batch, and on failure
      */
     DifferingKeySearch(
             RepairContext repairContext,
@@ -40,22 +40,20 @@ final class DifferingKeySearch {
         this.listener = listener;
     }
 
-    /** The keys of the last lot, in the order of records. */
+    /** The keys of the latest batch, in storage order. */
     List<Key> currentBatch() {
         return currentBatch;
     }
 
-    /** Why it could not go on, or null if it could. */
+    /** Why the search was aborted, or null if it was not. */
     RepairSession.@Nullable Outcome failure() {
         return failure;
     }
 
-    /** Whether there may be another lot. */
     boolean hasMore() {
         return !isExhausted;
     }
 
-    /** Looks for the next lot. */
     void findNextBatch() {
         compare(null, this::onFirstComparison);
     }

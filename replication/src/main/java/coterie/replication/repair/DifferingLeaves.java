@@ -7,23 +7,26 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * The leaves in which two Merkle trees differ, grouped into ranges for listing their keys.
+ * The leaves in which two Merkle trees differ, grouped into spans of consecutive leaves for listing
+ * their keys.
  *
- * <p>A listing costs two messages and a scan on each side, as much as many listed records. A range
- * therefore spans a few equal leaves for each differing one.
+ * <p>Each listing has a high fixed cost: two messages and a scan on each side. A span may therefore
+ * include gaps of a few equal leaves for each differing one.
  */
 final class DifferingLeaves {
 
     /**
-     * So many empty leaves may be listed for each that differs. They are not free: a scan reads the
-     * records of fewer copies as well, which these trees leave out.
+     * How many empty leaves a span may include for each differing leaf. Empty leaves are not free,
+     * because a scan also reads the records with a smaller N, which these trees omit.
      */
     private static final int GAP_ALLOWANCE_PER_LEAF = 16;
 
-    /** An equal leaf with records counts as so many empty ones. */
+    /** The cost of including an equal leaf that holds records, in empty leaves. */
     private static final int NON_EMPTY_LEAF_COST = 8;
 
-    /** A run that is so long goes over no more gaps, since runs are looked at side by side. */
+    /**
+     * A span of this length ends at its next gap, because separate spans are compared concurrently.
+     */
     private static final int LONG_SPAN_LEAVES =
             TreeShape.MAX_BASE_LEAVES / RepairSession.MAX_CONCURRENT_SEARCHES;
 
@@ -33,18 +36,19 @@ final class DifferingLeaves {
     private final int splitCount;
 
     /**
-     * @param splitCount of the tree in which the leaves are numbered
+     * @param splitCount how many times the tree's leaves have been split, which determines their
+     *     numbering
      */
     DifferingLeaves(int splitCount) {
         this.splitCount = splitCount;
     }
 
-    /** The leaves from the first to before the end may differ. */
+    /** Marks the leaves in [first, end) as possibly different. */
     void markDiffering(int first, int end) {
         differing.set(first, end);
     }
 
-    /** The leaves from the first to before the end are equal, and may hold records. */
+    /** Marks the leaves in [first, end) as equal and possibly non-empty. */
     void markEqual(int first, int end) {
         equal.set(first, end);
     }
@@ -53,19 +57,22 @@ final class DifferingLeaves {
         return differing.isEmpty();
     }
 
-    /** Whether more differ than are equal and may hold records. */
+    /** Whether the differing leaves outnumber the equal, non-empty ones. */
     boolean isMostlyDifferent() {
         return differing.cardinality() > equal.cardinality();
     }
 
-    /** Keeps those that differed in an earlier comparison, too. */
+    /** Keeps only the leaves that also differed in an earlier comparison. */
     void intersectWith(DifferingLeaves earlier) {
         equal.or(differing);
         differing.and(splitCount == earlier.splitCount ? earlier.differing : new BitSet());
         equal.andNot(differing);
     }
 
-    /** All that differ, in order. The first and the last leaf of each run differ. */
+    /**
+     * Returns ordered spans that cover all differing leaves. Each span starts and ends with a
+     * differing leaf.
+     */
     List<LeafSpan> spans() {
         List<LeafSpan> spans = new ArrayList<>();
         for (int first = differing.nextSetBit(0); first >= 0; ) {

@@ -24,8 +24,8 @@ import java.util.function.Consumer;
 final class KeyRepair extends ReplicationOperation<KeyRepair.Outcome> {
 
     /**
-     * Much less than the longest time of a request, so that no version is carried about for longer
-     * than a {@link PurgeProof} waits.
+     * Much shorter than the grace period of a {@link PurgeProof}, so that no old version is still
+     * in flight when its tombstone is purged.
      */
     static final long TIMEOUT_NANOS = 10_000_000_000L;
 
@@ -40,14 +40,12 @@ final class KeyRepair extends ReplicationOperation<KeyRepair.Outcome> {
         this.peer = peer;
     }
 
-    /** How it ended. */
     enum Outcome {
         REPAIRED,
-        /** The two were equal by then. */
         ALREADY_EQUAL,
-        /** Neither of them holds anything. */
+        /** Neither replica has the key. */
         ABSENT,
-        /** One of them may still lack something. */
+        /** The replicas may still differ. */
         FAILED
     }
 
@@ -107,7 +105,7 @@ final class KeyRepair extends ReplicationOperation<KeyRepair.Outcome> {
         return !isAbsent && (storedReplicaCount < replicaCount || !stored.equals(merged));
     }
 
-    /** About how many bytes of values were moved. */
+    /** The approximate number of value bytes transferred. */
     long transferredBytes() {
         return transferredBytes;
     }
@@ -122,7 +120,7 @@ final class KeyRepair extends ReplicationOperation<KeyRepair.Outcome> {
         }
     }
 
-    /** Two replicas are compared by one ring alone: the exchange begins again. */
+    /** Fails, because a repair session is valid only within one epoch. */
     @Override
     protected void onRingChanged() {
         finish(Outcome.FAILED);

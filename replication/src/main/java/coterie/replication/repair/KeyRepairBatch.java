@@ -12,10 +12,10 @@ import java.util.function.Consumer;
 /** Repairs a batch of keys with a peer, a few at a time, within the background budget. */
 final class KeyRepairBatch {
 
-    /** The most keys of one exchange that are brought together at a time. */
+    /** The maximum number of keys that one session repairs concurrently. */
     private static final int MAX_IN_FLIGHT = 64;
 
-    /** What a key costs besides its values. */
+    /** The budget cost of a key, in addition to its values. */
     private static final long KEY_OVERHEAD_BYTES = 512;
 
     private final RepairContext repairContext;
@@ -25,8 +25,8 @@ final class KeyRepairBatch {
     private final SendWindow inFlight = new SendWindow(MAX_IN_FLIGHT);
 
     /**
-     * What the next key is taken to cost, since a peer's lists name no sizes. It rises at once with
-     * a large record, and sinks by a quarter with each small one.
+     * The estimated size of the next record, since a peer's listings contain no sizes. It rises
+     * immediately after a large record, and falls by a quarter after each small one.
      */
     private long expectedBytes = SendWindow.MAX_BYTES;
 
@@ -38,7 +38,7 @@ final class KeyRepairBatch {
 
     /**
      * @param keys at least one
-     * @param listener hears of the end, once
+     * @param listener is called once, when the batch ends
      */
     KeyRepairBatch(
             RepairContext repairContext,
@@ -51,22 +51,22 @@ final class KeyRepairBatch {
         this.listener = listener;
     }
 
-    /** Keys that differed and were brought together. */
+    /** The number of keys that differed and were merged. */
     int repairedCount() {
         return repairedCount;
     }
 
-    /** Keys that were equal by then. */
+    /** The number of keys that turned out to be equal. */
     int alreadyEqualCount() {
         return alreadyEqualCount;
     }
 
-    /** Those of them that neither held. */
+    /** How many of the already equal keys were absent from both replicas. */
     int absentCount() {
         return absentCount;
     }
 
-    /** Keys that may still differ. */
+    /** The number of keys whose repair failed. */
     int failedCount() {
         return failedCount;
     }

@@ -28,13 +28,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeafComparison extends Operation<LeafComparison.Result> {
 
-    /** After so many differing keys it stops, to go on after they have been looked at again. */
+    /**
+     * The comparison stops after this many differing keys, so that the caller can recheck them
+     * before it resumes.
+     */
     static final int MAX_DIFFERING_KEYS = 256;
 
-    /** After so long it stops as well: on a small budget a long stretch takes more than it may. */
+    /**
+     * The comparison also stops after this time, because a long range would time out on a small
+     * budget.
+     */
     static final long MAX_BATCH_NANOS = 30_000_000_000L;
 
-    /** For a page, which the budget of the other side may hold back for a while. */
+    /** The timeout for one page, which the peer's background budget may delay. */
     static final long REPLY_TIMEOUT_NANOS = 8_000_000_000L;
 
     static final long TIMEOUT_NANOS = 600_000_000_000L;
@@ -82,18 +88,16 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
         this.range = repairContext.treeShape().range(commonRecords.partition(), scope.leaves());
     }
 
-    /** The result of the comparison. */
     sealed interface Result {}
 
     /**
-     * The lists were compared.
+     * The comparison succeeded.
      *
-     * @param differingKeys the keys that differ, in the order of records
-     * @param resumeAfter the last key looked at, or null if the stretch came to its end
+     * @param differingKeys the keys that differ, in storage order
+     * @param resumeAfter the last key compared, or null if no keys remain under the leaves
      */
     record Compared(List<Key> differingKeys, @Nullable Key resumeAfter) implements Result {}
 
-    /** The comparison was aborted. */
     record Aborted(RepairSession.Outcome outcome) implements Result {}
 
     void start() {
@@ -166,13 +170,19 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
         }
     }
 
-    /** Pays for a page on either side, and returns how long that side holds it back. */
+    /**
+     * Charges a page to the budget, and returns how long to delay it, in nanoseconds. Both replicas
+     * use this.
+     */
     static long chargeForPage(BackgroundBudget budget, Page<Scan.Entry, Key> page) {
         return budget.spendWithMaxWait(
                 BackgroundBudget.readCostBytes(page), REPLY_TIMEOUT_NANOS / 2);
     }
 
-    /** What counts of a record, or null if it is none that both are to hold. */
+    /**
+     * Returns the record's version, or null if it is missing or is not among the {@link
+     * CommonRecords}.
+     */
     private @Nullable Version versionOf(Scan.Entry entry) {
         Key key = entry.key();
         return switch (entry.lookup()) {
@@ -203,7 +213,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
         }
     }
 
-    /** Whether the page holds keys of these leaves only, in their order, and leads on. */
+    /** Whether the page's keys are in range and in order, and its resume key makes progress. */
     private boolean isValid(RepairReply.Versions page) {
         Key last = peerResumeAfter;
         for (ExpectedVersion version : page.versions()) {

@@ -27,7 +27,7 @@ final class LocalPurge {
     private int outstanding;
 
     /**
-     * @param listener hears at the end which are here no more
+     * @param listener receives the indexes of the requested entries that are no longer stored here
      */
     LocalPurge(
             ShardContext shard,
@@ -42,7 +42,7 @@ final class LocalPurge {
     }
 
     /**
-     * @param approvedPurges for each place what of it may go, or null
+     * @param approvedPurges for each requested purge, the part that is proven safe, or null
      */
     void start(List<@Nullable Purge> approvedPurges) {
         if (requested.isEmpty()) {
@@ -87,7 +87,10 @@ final class LocalPurge {
                         });
     }
 
-    /** What was dropped when it was first told to needs no proof. */
+    /**
+     * Handles a purge without a proof. It still counts as done if an earlier request has already
+     * dropped the entry.
+     */
     private void checkAlreadyDropped(Purge purge, Consumer<Boolean> onResult) {
         shard.engine()
                 .read(

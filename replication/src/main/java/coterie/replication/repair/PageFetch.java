@@ -19,10 +19,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PageFetch extends DeliveryOperation<PageFetch> {
 
-    /** For an answer, which the budget of the other side may hold back, and for what it brings. */
+    /**
+     * Covers both the reply, which the peer's background budget may delay, and the storing of its
+     * records.
+     */
     static final long TIMEOUT_NANOS = 20_000_000_000L;
 
-    /** What a record costs beside its values. */
+    /** The budget cost of a record, in addition to its values. */
     private static final long RECORD_OVERHEAD_BYTES = 256;
 
     private final CommonRecords commonRecords;
@@ -36,10 +39,10 @@ public final class PageFetch extends DeliveryOperation<PageFetch> {
     private long costBytes;
 
     /**
-     * @param commonRecords which ones, and from whom
-     * @param maxReplicaCount those of more copies are left out
-     * @param after the key at which the last page ended, or null to begin
-     * @param listener hears of this once, when it has ended
+     * @param commonRecords selects the records and the peer
+     * @param maxReplicaCount records with a larger N are omitted
+     * @param after the key at which the previous page ended, or null for the first page
+     * @param listener is called once, when the fetch ends
      */
     public PageFetch(
             ShardContext shard,
@@ -53,7 +56,7 @@ public final class PageFetch extends DeliveryOperation<PageFetch> {
         this.after = after;
     }
 
-    /** Whether the page came, and all of it is durable here. */
+    /** Whether the page was received and all its records are durable locally. */
     public boolean isComplete() {
         return isComplete;
     }
@@ -67,12 +70,12 @@ public final class PageFetch extends DeliveryOperation<PageFetch> {
         return keyCount;
     }
 
-    /** Of their values. */
+    /** The total size of the stored records' values. */
     public long valueBytes() {
         return valueBytes;
     }
 
-    /** Pays for it, and goes on when the budget allows. */
+    /** Charges the page to the background budget, and runs the task when the budget allows. */
     public void runWhenBudgetAllows(Runnable next) {
         BackgroundBudget budget = shard().budget();
         shard().environment()
@@ -109,7 +112,10 @@ public final class PageFetch extends DeliveryOperation<PageFetch> {
         }
     }
 
-    /** Whether the page holds records of this partition only, in their order, and leads on. */
+    /**
+     * Whether the page's keys are in this partition and in order, and its resume key makes
+     * progress.
+     */
     private boolean isValid(RepairReply.Records page) {
         Key last = after;
         for (RepairReply.RecordCopy fetched : page.records()) {
@@ -155,7 +161,7 @@ public final class PageFetch extends DeliveryOperation<PageFetch> {
         }
     }
 
-    /** By the next ring the records may be none of this node's. */
+    /** Gives up, because this node may not replicate these records in the new ring. */
     @Override
     protected void onRingChanged() {
         finish(this);

@@ -31,7 +31,7 @@ final class PurgeOperation extends Operation<Void>
 
     static final long TIMEOUT_NANOS = 10_000_000_000L;
 
-    /** After which a silent peer is told again. */
+    /** The drop request is sent again to peers that have not replied within this time. */
     static final long REPLY_TIMEOUT_NANOS = 3_000_000_000L;
 
     private final TombstoneCollector collector;
@@ -52,9 +52,9 @@ final class PurgeOperation extends Operation<Void>
     record PurgeBatch(PartitionId partition, @Nullable Key after, List<Purge> purges) {}
 
     /**
-     * @param collector this node's own
-     * @param peers the other nodes that hold copies
-     * @param onDone is run at the end, whatever came of it
+     * @param collector the local collector
+     * @param peers the other replicas
+     * @param onDone runs at the end, whether or not the purge succeeded
      */
     PurgeOperation(
             ShardContext shard,
@@ -107,7 +107,7 @@ final class PurgeOperation extends Operation<Void>
         }
     }
 
-    /** Of a context goes what all agree to forget. */
+    /** Only the context entries on which all replicas agree are pruned. */
     private void intersectPrunableEntries(List<CausalContext> prunableByPeer) {
         List<Purge> narrowed = new ArrayList<>(purges);
         for (int i = 0; i < narrowed.size(); i++) {
@@ -149,7 +149,7 @@ final class PurgeOperation extends Operation<Void>
         }
     }
 
-    /** What somebody has rejected to drop is kept here, too, and proposed another time. */
+    /** An entry that any peer declined to drop is also kept locally, and proposed again later. */
     private void dropLocally() {
         List<Purge> agreedPurges = agreedIndexes.stream().mapToObj(purges::get).toList();
         if (agreedPurges.isEmpty()) {

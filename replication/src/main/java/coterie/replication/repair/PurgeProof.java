@@ -31,24 +31,24 @@ final class PurgeProof {
     private @Nullable Candidate candidate;
     private @Nullable Long hintsClearedAtNanos;
 
-    /** The commit to prove, and when the comparison with the last replica began. */
+    /** The commit to prove, and the start time of the newest repair session that verified it. */
     private record Candidate(long commit, long startedAtNanos) {}
 
     /**
-     * @param graceNanos longer than any request lives
+     * @param graceNanos longer than any request can last
      */
     PurgeProof(long graceNanos) {
         this.graceNanos = graceNanos;
     }
 
     /**
-     * Takes one step, if there is one to take.
+     * Advances the proof if its next condition is met.
      *
-     * @param sessions the last one that verified the partition with each other replica; null for
-     *     one with which there was none
-     * @param oldestHintCreatedNanos the time before which no hint of any member was first written,
-     *     null as long as some member has not said so
-     * @return whether it came to its end, and begins again
+     * @param sessions the last verifying session with each other replica, or null for a replica
+     *     without one
+     * @param oldestHintCreatedNanos no member holds a hint created before this time; null until all
+     *     members have reported
+     * @return whether the proof completed, in which case the next call starts a new one
      */
     boolean advance(
             long nowNanos,
@@ -89,7 +89,7 @@ final class PurgeProof {
         return new Candidate(commit, nowNanos - (sessions.isEmpty() ? 0 : newestSessionAgeNanos));
     }
 
-    /** Whether a tombstone may go that was stored, as it is now, by the commit of this number. */
+    /** Whether a tombstone can be purged if this commit last changed it. */
     boolean covers(long commit) {
         return provenCommit != null && commit <= provenCommit;
     }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RepairResponder {
 
-    /** The most requests of other nodes to compute leaves again that are in progress. */
+    /** The maximum number of concurrent peer requests to recompute leaves. */
     static final int MAX_CONCURRENT_REHASHES = 4;
 
     private final RepairContext repairContext;

@@ -43,19 +43,18 @@ public final class RepairSession {
 
     private static final long REHASH_TIMEOUT_NANOS = 8_000_000_000L;
 
-    /** Before a difference is believed. */
+    /** The delay before a difference is checked again, to rule out writes in flight. */
     static final long RECHECK_DELAY_NANOS = 200_000_000L;
 
     /**
-     * The most runs of differing leaves that are looked at at a time. Each look takes a pause, and
-     * keys that are thinly spread are a run each.
+     * How many spans of differing leaves are searched at a time. Concurrency matters because each
+     * search waits for a recheck, and sparse differences produce one span per key.
      */
     static final int MAX_CONCURRENT_SEARCHES = 32;
 
     /**
-     * The most keys that differ according to the peer's lists and are then held by neither. A few
-     * are tombstones that were collected meanwhile; a peer that names more invents them, and would
-     * keep this node busy for ever.
+     * The limit on keys that the peer lists but neither replica holds. A few are tombstones that
+     * were purged meanwhile. More indicate a faulty peer, which could keep this node busy forever.
      */
     static final int MAX_ABSENT_KEYS = 1_024;
 
@@ -84,9 +83,9 @@ public final class RepairSession {
     private boolean failedToRepair;
 
     /**
-     * @param commonRecords what is compared with whom
-     * @param admission is asked where the roots differ
-     * @param listener hears of the end, once
+     * @param commonRecords selects the records and the peer
+     * @param admission is consulted if the roots differ
+     * @param listener is called once, when the session ends
      */
     public RepairSession(
             RepairContext repairContext,
@@ -106,30 +105,33 @@ public final class RepairSession {
     @FunctionalInterface
     public interface Admission {
 
-        /** For an exchange whose owner has few at a time. */
+        /** Admits every session, for callers that limit their own concurrency. */
         Admission UNLIMITED = _ -> true;
 
         /**
-         * Whether this exchange has its turn, which lasts until its end.
+         * Returns whether the session may proceed now. An admission lasts until the session ends.
          *
-         * @param onAdmitted is run when the turn has come, if it has not yet
+         * @param onAdmitted runs when the session is admitted later, if this call returns false
          */
         boolean tryAdmit(Runnable onAdmitted);
     }
 
     /** Why a repair ended. */
     public enum Outcome {
-        /** Both hold all that either held at the beginning. */
+        /** Both replicas hold everything that either held at the start. */
         VERIFIED,
         /** Some key could not be repaired. */
         DIFFERENT,
         UNREACHABLE,
         TIMED_OUT,
-        /** The peer goes by another ring, or does not know this exchange. */
+        /**
+         * The peer rejected a request, for example because it uses another ring or does not support
+         * the request.
+         */
         REFUSED,
-        /** The peer's trees are being rebuilt, or it has too much to do. */
+        /** A replica is rebuilding its trees or is overloaded. */
         NOT_COMPARABLE,
-        /** The peer's answer cannot be. */
+        /** The peer sent an invalid reply. */
         INVALID_REPLY;
 
         /** The released name of the outcome in the HTTP API. */
@@ -137,7 +139,6 @@ public final class RepairSession {
             return this == INVALID_REPLY ? "GARBAGE" : name();
         }
 
-        /** Where the peer was lost, or its answer is none to the request. */
         static Outcome of(CallFailure failure) {
             if (failure.rejection() != null) {
                 return of(failure.rejection().reason());
@@ -145,7 +146,6 @@ public final class RepairSession {
             return failure.state() == ReplicaState.UNREACHABLE ? UNREACHABLE : INVALID_REPLY;
         }
 
-        /** Where the peer rejected. */
         static Outcome of(PeerReply.Reason reason) {
             return switch (reason) {
                 case OVERLOADED, EXPIRED, NOT_READY -> NOT_COMPARABLE;
@@ -155,14 +155,16 @@ public final class RepairSession {
     }
 
     /**
-     * The result of a repair.
+     * The result of a session.
      *
-     * @param outcome why it ended; the next two components are valid only if the partition was
-     *     verified
-     * @param verifiedCommit both hold whatever this shard had stored by the commit of this number
-     * @param startedAtNanos both hold whatever the peer had stored by then, on this node's clock
-     * @param repairedCount keys that differed and were merged
-     * @param alreadyEqualCount keys that seemed to differ, but were equal by then
+     * @param outcome {@code verifiedCommit} and {@code startedAtNanos} are valid only if this is
+     *     {@code VERIFIED}
+     * @param verifiedCommit both replicas hold everything that this shard had stored up to this
+     *     commit
+     * @param startedAtNanos both replicas hold everything that the peer had stored by this time, on
+     *     this node's clock
+     * @param repairedCount the number of keys that differed and were merged
+     * @param alreadyEqualCount the number of keys that seemed to differ, but were equal
      */
     public record Result(
             Outcome outcome,
@@ -213,7 +215,10 @@ public final class RepairSession {
         }
     }
 
-    /** While the ring changes, a peer gives pages to new replicas alone. */
+    /**
+     * Bulk copying is for a shard that started empty. It needs a settled ring, because during a
+     * ring change peers serve pages only to new replicas.
+     */
     private boolean canBulkCopy() {
         ShardContext shard = repairContext.shard();
         PendingRepair pendingRepair =
@@ -248,8 +253,9 @@ public final class RepairSession {
     }
 
     /**
-     * The comparison alone decides, so it begins again however the copying ends; by another ring it
-     * would prove nothing.
+     * Copies the next page, or compares the trees again when copying has finished or failed,
+     * because only a comparison verifies the partition. Aborts after a ring change, which
+     * invalidates the comparison.
      */
     private void copyOrCompare(@Nullable Key resumeAfter) {
         if (!epoch.equals(repairContext.shard().epoch())) {
@@ -261,7 +267,7 @@ public final class RepairSession {
         }
     }
 
-    /** What a run is called back with may come before this returns. */
+    /** Guards against reentry, because a search may call back synchronously. */
     private void startSearches() {
         if (isStartingSearches) {
             return;
@@ -309,7 +315,7 @@ public final class RepairSession {
         }
     }
 
-    /** Repairs whatever all runs have found by now, then lets them go on. */
+    /** Repairs the keys that all searches have found so far, and then resumes those searches. */
     private void repairFoundKeys() {
         if (searchesInRepair.isEmpty() && !searchesAwaitingRepair.isEmpty()) {
             searchesInRepair = List.copyOf(searchesAwaitingRepair);
@@ -343,7 +349,10 @@ public final class RepairSession {
                 .start();
     }
 
-    /** All keys are repaired: do the trees say so? */
+    /**
+     * Checks the trees after all keys were repaired. Leaves that still differ in two rechecks are
+     * rehashed.
+     */
     private void onTreesRechecked(TreeComparison.Result result) {
         if (!(result instanceof TreeComparison.Compared compared)) {
             end(Outcome.VERIFIED);
@@ -401,8 +410,8 @@ public final class RepairSession {
         if (outcome == Outcome.INVALID_REPLY) {
             repairContext.shard().recordEvent(Event.REPAIR_REPLY_INVALID);
         }
-        // The trees cannot be compared while they are rebuilt, and a ring change would wait for
-        // that.
+        // Splitting is skipped during a ring change, which would have to wait: trees cannot be
+        // compared while they are rebuilt.
         if (needsLeafSplit && !repairContext.shard().rings().topology().isChanging()) {
             repairContext.treeRebuilder().rebuildPartition(commonRecords.partition());
         }

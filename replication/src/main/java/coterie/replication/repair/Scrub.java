@@ -17,26 +17,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Periodically reads every record, slowly, to detect corruption while the other replicas still have
- * the data. It has a record repaired from them if it fails its checksum, or is still unverified
- * after an earlier failure.
+ * the data. A record is recovered from them if it fails its checksum, or is still unverified after
+ * an earlier failure.
  *
- * <p>While clients keep the shard busy, it runs only fast enough for one pass a day. If the store
- * is larger than memory, it competes with clients for the disk and the page cache.
+ * <p>While clients keep the shard busy, the scrub runs only fast enough for one pass a day. If the
+ * store is larger than memory, it competes with clients for the disk and the page cache.
  */
 public final class Scrub {
 
-    /** How much it reads in a second at the most. */
     static final long MAX_BYTES_PER_SECOND = 4L << 20;
 
-    /** How much it reads in a second at the least, where the budget allows it. */
+    /** The minimum read rate, unless the background budget is lower. */
     static final long MIN_BYTES_PER_SECOND = 128L << 10;
 
-    /** From the beginning of one pass to that of the next, unless it takes longer. */
+    /** The interval between the starts of two passes, unless a pass takes longer. */
     static final long DAY_NANOS = 86_400_000_000_000L;
 
     /**
-     * From the start of the process to the first pass, at the most: what rotted while the node was
-     * down should not wait for long, but a node that starts has other things to do first.
+     * The first pass starts soon, to find corruption from the node's downtime, but leaves time for
+     * other start-up work.
      */
     static final long MAX_INITIAL_DELAY_NANOS = 60_000_000_000L;
 
@@ -50,9 +49,6 @@ public final class Scrub {
     private long passStartNanos;
     private volatile ScrubStatus status = new ScrubStatus(0, 0, 0);
 
-    /**
-     * @param partitions those of the shard
-     */
     public Scrub(
             ShardContext shard, DataLossTracker dataLossTracker, List<PartitionId> partitions) {
         this.shard = shard;
@@ -61,8 +57,8 @@ public final class Scrub {
     }
 
     /**
-     * Begins its first pass before long, and anywhere: a node that is often started again would
-     * never reach its last partitions.
+     * Schedules the first pass. It starts at a random partition, because a node that restarts often
+     * would otherwise never reach its last partitions.
      */
     public void start() {
         long pauseNanos = shard.environment().random().nextLong(MAX_INITIAL_DELAY_NANOS);
@@ -100,7 +96,7 @@ public final class Scrub {
                 () -> scrubPartitionsFrom(index + 1));
     }
 
-    /** Checks a page that is this share of its partition, and returns the pause after it. */
+    /** Checks a page, and returns the pause after it in nanoseconds. */
     private long check(Page<Scan.Entry, Key> page, double partitionFraction) {
         int corrupt = 0;
         for (Scan.Entry entry : page.entries()) {
@@ -124,8 +120,8 @@ public final class Scrub {
     }
 
     /**
-     * The share of a partition's records that lies between two keys, or from its beginning, or to
-     * its end. Records stand in the order of their hashes, which spread evenly.
+     * Estimates the fraction of a partition's records between two keys, where null means the
+     * partition's start or end. Records are ordered by hash, and hashes are uniformly distributed.
      */
     static double fractionBetween(HashRange range, @Nullable Key from, @Nullable Key to) {
         long first = from == null ? range.first() : from.hash();
@@ -133,7 +129,10 @@ public final class Scrub {
         return (double) ((last - first) >>> 1) / ((range.last() - range.first()) >>> 1);
     }
 
-    /** How long a step of so many bytes is to take that may have this share of a day. */
+    /**
+     * Returns the time to spend on a page: its fraction of a day, limited by the minimum and
+     * maximum rates.
+     */
     static long pageDurationNanos(long bytes, double dayFraction) {
         return Math.clamp(
                 (long) (dayFraction * DAY_NANOS),
@@ -141,7 +140,7 @@ public final class Scrub {
                 bytes * SECOND_NANOS / MIN_BYTES_PER_SECOND);
     }
 
-    /** How far it has come; from any thread. */
+    /** Thread-safe. */
     public ScrubStatus status() {
         return status;
     }

@@ -9,10 +9,10 @@ package coterie.replication.repair;
  */
 public record ScrubStatus(long passes, long records, long corrupt) {
 
-    /** Before it began. */
+    /** The status before the first pass. */
     public static final ScrubStatus NONE = new ScrubStatus(0, 0, 0);
 
-    /** Of two shards together. */
+    /** Combines the statuses of two shards. */
     public ScrubStatus plus(ScrubStatus other) {
         return new ScrubStatus(
                 Math.min(passes, other.passes), records + other.records, corrupt + other.corrupt);

@@ -31,20 +31,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Purges tombstones once nothing can restore the deleted values. It also prunes long contexts of
- * the entries that only keep superseded values from returning. Each crash of a replica adds an
- * entry to the context of every key that it writes afterwards.
+ * Purges tombstones once nothing can restore the deleted values. It also shortens long contexts, by
+ * pruning the entries whose only purpose is to keep superseded values from returning. Contexts grow
+ * because each crash of a replica adds an entry for every key that it writes afterwards.
  *
  * <p>Each replica proves independently that a purge is safe ({@link PurgeProof}). The first node of
- * the partition's preference list proposes the purge. Each replica agrees by its own proof, and
- * only for the exact version that it holds. Then all purge ({@link PurgeOperation}).
+ * the partition's preference list proposes the purge. A replica agrees only if its own proof covers
+ * the tombstone, and it holds exactly the proposed version. Then all replicas purge it ({@link
+ * PurgeOperation}).
  */
 public final class TombstoneCollector {
 
-    /** The most tombstones that are proposed at a time. */
+    /** The maximum number of tombstones in one proposal. */
     static final int MAX_BATCH_SIZE = 32;
 
-    /** Longer than any request lives, be it doubled or late. */
+    /** Longer than any request can last, even if it is duplicated or delayed. */
     static final long MAX_GRACE_NANOS = 70_000_000_000L;
 
     private static final long MIN_INTERVAL_NANOS = 100_000_000L;
@@ -55,12 +56,14 @@ public final class TombstoneCollector {
     private static final long PAUSE_PER_RETAINED_TOMBSTONE_NANOS = 100_000_000L;
     private static final long MAX_PAUSE_NANOS = 3_600_000_000_000L;
 
-    /** How many pages of its own tombstones a replica reads to find those of a proposal. */
+    /**
+     * The maximum number of pages of local tombstones that a replica scans to evaluate a proposal.
+     */
     private static final int MAX_PAGES_PER_PROPOSAL = 4;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    /** 146 years: with more, sums of nanoseconds overflow. {@link HintAges#UNKNOWN} is more. */
+    /** 146 years, above which sums of nanoseconds overflow. {@link HintAges#UNKNOWN} exceeds it. */
     private static final long MAX_HINT_AGE_MILLIS = Long.MAX_VALUE / NANOS_PER_MILLI / 2;
 
     private final ShardContext shard;
@@ -76,9 +79,8 @@ public final class TombstoneCollector {
     private boolean collecting;
 
     /**
-     * @param antiEntropy knows which exchanges have verified what
-     * @param prunedEntries told of what is forgotten of contexts
-     * @param partitions those of the shard
+     * @param antiEntropy supplies the repair sessions on which the proofs rely
+     * @param prunedEntries records the context entries that are pruned
      */
     public TombstoneCollector(
             ShardContext shard,
@@ -106,7 +108,7 @@ public final class TombstoneCollector {
         }
     }
 
-    /** The shard goes by another epoch: what was proven is not by the replicas of now. */
+    /** Restarts all proofs, because they hold only for the previous ring's replicas. */
     public void onRingChanged() {
         restartProofs();
         oldestHintNanosByMember
@@ -114,7 +116,7 @@ public final class TombstoneCollector {
                 .removeIf(member -> !shard.rings().topology().hasMember(member));
     }
 
-    /** Begins to collect. */
+    /** Starts periodic collection. */
     public void start() {
         long interval =
                 Math.clamp(
@@ -132,13 +134,14 @@ public final class TombstoneCollector {
     }
 
     /**
-     * A member has answered a request of this node.
+     * Records the age of a member's oldest hint.
      *
-     * @param requestedAtNanos when it was asked, on this node's clock
-     * @param ageMillis the age of its oldest hint when it answered, or less than 0 for no hint
+     * @param requestedAtNanos when this node sent the request, on its own clock
+     * @param ageMillis the age at the time of the reply, or a negative number if the member has no
+     *     hints
      */
     public void onOldestHintReported(NodeId member, long requestedAtNanos, long ageMillis) {
-        // A peer may say anything: an age that no clock can tell is as good as none.
+        // An unknown or implausibly large age proves nothing.
         if (ageMillis > MAX_HINT_AGE_MILLIS) {
             return;
         }
@@ -173,7 +176,10 @@ public final class TombstoneCollector {
         }
     }
 
-    /** Before when no hint of any member was first written; null while not all have spoken. */
+    /**
+     * Returns a time such that no member holds an older hint, or null until all members have
+     * reported.
+     */
     private @Nullable Long oldestHintCreatedNanos(long nowNanos) {
         long maxAgeNanos = 0;
         for (Member member : shard.rings().readRing().members()) {
@@ -268,7 +274,10 @@ public final class TombstoneCollector {
                 && shard.environment().wallMillis() - entry.storedAtMillis() < retentionMillis;
     }
 
-    /** Tombstones that a feed retains would otherwise be scanned every few minutes, for days. */
+    /**
+     * Delays the partition's next scan. Tombstones that a change feed retains would otherwise be
+     * scanned every few minutes, for days.
+     */
     private void postponeNextScan(PartitionId partition, long retained) {
         if (retained > 0) {
             long now = shard.environment().nanos();
@@ -284,13 +293,15 @@ public final class TombstoneCollector {
         }
     }
 
-    /** An entry of the tombstone scan, and the key before it. */
+    /** An entry of the tombstone scan that is eligible for purging, and the key before it. */
     private record Candidate(TombstoneScan.Entry entry, @Nullable Key previousKey) {}
 
     /** The purgeable part of a stored record. */
     private record Purgeable(Purge purge, int replicaCount, @Nullable Key previousKey) {}
 
-    /** Reads what is held under the keys, in their order, but for what is not to go any more. */
+    /**
+     * Reads the candidates' records, and reports those that are still purgeable, in the same order.
+     */
     private void readCandidates(List<Candidate> candidates, Consumer<List<Purgeable>> listener) {
         @Nullable Purgeable[] purgeables = new Purgeable[candidates.size()];
         int[] outstanding = {candidates.size()};
@@ -364,8 +375,8 @@ public final class TombstoneCollector {
     }
 
     /**
-     * Answers a proposer. To drop is decided by this node's own proof once more: the request may be
-     * a late one, and the tombstone have come back since, in the same version.
+     * Serves a request from the proposer. A drop is checked against the local proof again, because
+     * the request may be delayed, and repair may have restored the same tombstone since.
      */
     void serve(RepairRequest.CollectTombstones request, Consumer<PeerReply> listener) {
         switch (request.phase()) {
@@ -405,8 +416,8 @@ public final class TombstoneCollector {
     }
 
     /**
-     * Finds the tombstones that are held here in just this version, and what is idle here as well
-     * of the contexts, as far as the proof has come to its end for them.
+     * Finds the proposed purges that the local proof covers: tombstones stored here in exactly the
+     * proposed version, and context entries that are also prunable here.
      */
     private void findPurgeable(
             RepairRequest.CollectTombstones request,
@@ -453,7 +464,7 @@ public final class TombstoneCollector {
                 || Scan.ORDER.compare(key, proposed.getLast().expected().key()) >= 0;
     }
 
-    /** For each place what of it may go here, too, or null. */
+    /** Returns, for each proposed purge, the part that is also purgeable locally, or null. */
     private static List<@Nullable Purge> intersect(
             List<Purge> proposed, List<Purgeable> purgeables) {
         List<@Nullable Purge> approvedPurges = new ArrayList<>(proposed.size());
@@ -478,7 +489,10 @@ public final class TombstoneCollector {
         return proposed.equals(local) ? local : null;
     }
 
-    /** Forgets these here, unless they have changed or this node cannot prove that they may go. */
+    /**
+     * Applies the purges locally, except those whose record has changed or that the local proof
+     * does not cover.
+     */
     void purgeLocally(RepairRequest.CollectTombstones request, Consumer<BitSet> listener) {
         evaluateProposal(
                 request,

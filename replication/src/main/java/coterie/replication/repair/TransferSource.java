@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class TransferSource {
 
-    /** What a dot of a context takes at the most, in bytes. */
+    /** The maximum encoded size of one dot in a context. */
     private static final int MAX_DOT_BYTES = 32;
 
-    /** About what it costs to look for one version. */
+    /** The approximate budget cost of looking up one version. */
     private static final long LOOKUP_COST_BYTES = 128;
 
     private final ShardContext shard;
@@ -45,9 +45,9 @@ final class TransferSource {
     }
 
     /**
-     * Whether the node may have the records. In a settled ring they are those that both hold. Else
-     * this one is an old replica, and the other is to have just these when the change comes to its
-     * end.
+     * Whether the peer may fetch these records. In a settled ring, both nodes must replicate them.
+     * During a ring change, this node must be an old replica, and the request must match the peer's
+     * position in the new ring.
      */
     boolean canServe(NodeId from, RepairRequest.FetchRecords fetch) {
         ReplicaPlacement placement = shard.placement();
@@ -63,7 +63,7 @@ final class TransferSource {
                 && fetch.minReplicaCount() == position + 1;
     }
 
-    /** Answers a request that it serves. */
+    /** Serves a request that has passed {@link #canServe}. */
     void serveFetch(NodeId from, RepairRequest.FetchRecords fetch) {
         if (fetch.after() == null) {
             scanIfWorthwhile(from, fetch, new ArrayList<>());
@@ -97,12 +97,12 @@ final class TransferSource {
     }
 
     /**
-     * A scan reads all records of the partition, so it does not pay for none, or for a few among
-     * others of fewer copies. The comparison that follows finds those.
+     * A scan reads the whole partition, which is wasteful if no records match, or if a few match
+     * among others with a smaller N. The repair session that follows finds those few.
      *
      * @param all the tree of all records
-     * @param atLeastMin of those with the least number of copies that is asked for, or more
-     * @param aboveMax of those with more than is asked for
+     * @param atLeastMin the tree of the records whose N is at least the requested minimum
+     * @param aboveMax the tree of the records whose N exceeds the requested maximum
      */
     private static boolean isWorthAScan(TreeView all, TreeView atLeastMin, TreeView aboveMax) {
         boolean hasNoMatches = atLeastMin.digest().equals(aboveMax.digest());
@@ -130,7 +130,10 @@ final class TransferSource {
                         });
     }
 
-    /** As much of the page as fits an answer, but one record at least. */
+    /**
+     * Sends as many matching records of the page as fit in a reply. The first is sent whatever its
+     * size.
+     */
     private void sendReply(
             NodeId from, RepairRequest.FetchRecords fetch, Page<Scan.Entry, Key> page) {
         List<RepairReply.RecordCopy> records = new ArrayList<>(page.entries().size());
@@ -181,7 +184,7 @@ final class TransferSource {
         }
     }
 
-    /** Says which of the versions are not held here, just so and durably. */
+    /** Reports which of the exact versions are not durably stored here. */
     void serveFindMissing(NodeId from, RepairRequest.FindMissing find) {
         List<ExpectedVersion> versions = find.versions();
         BitSet missing = new BitSet();

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TreeComparison extends Operation<TreeComparison.Result> {
 
-    /** The most requests to the peer that wait for an answer. */
+    /** The maximum number of outstanding requests to the peer. */
     static final int MAX_IN_FLIGHT = 16;
 
     static final long TIMEOUT_NANOS = 5_000_000_000L;
@@ -38,8 +38,8 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
     private long commit;
 
     /**
-     * @param mayDescend is asked where the roots differ; if it says no, the comparison ends
-     * @param listener hears of any other end
+     * @param mayDescend is consulted if the roots differ; if it returns false, the comparison ends
+     *     without calling the listener
      */
     TreeComparison(
             RepairContext repairContext,
@@ -53,17 +53,16 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
         this.startedAtNanos = shard().environment().nanos();
     }
 
-    /** The result of the comparison. */
     sealed interface Result {}
 
     /**
-     * The trees were compared. Whatever this shard had stored by a commit, and whatever the peer
-     * held when it was asked, both have, but for what stands under the leaves that differ.
+     * The comparison succeeded. Outside the differing leaves, both replicas hold everything that
+     * this shard had stored up to {@code commit}, and that the peer held at {@code startedAtNanos}.
      *
-     * @param commit the number of this shard's commit after which its root was looked at
-     * @param startedAtNanos when that was
-     * @param leaves those that differ
-     * @param needsLeafSplit whether this shard's leaves are to be split
+     * @param commit this shard's latest commit when its root was read
+     * @param leaves the leaves that differ
+     * @param needsLeafSplit whether this shard's leaves hold so many records that they should be
+     *     split
      */
     record Compared(
             long commit, long startedAtNanos, DifferingLeaves leaves, boolean needsLeafSplit)
@@ -74,12 +73,11 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
         }
     }
 
-    /** This shard's own trees of the partition are to be rebuilt first. */
+    /** The local trees of the partition must be rebuilt before they can be compared. */
     enum LocalTreeUntrusted implements Result {
         UNTRUSTED
     }
 
-    /** The comparison was aborted. */
     record Aborted(RepairSession.Outcome outcome) implements Result {}
 
     void start() {
@@ -91,7 +89,8 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
     private void compareQueuedNodes() {
         while (!hasEnded() && inFlight < MAX_IN_FLIGHT && !queuedNodes.isEmpty()) {
             Node node = queuedNodes.remove();
-            // Added levels only narrow the listing, so they are skipped rather than time out.
+            // Levels below the base depth only narrow the key listing, so they are skipped when
+            // time is short.
             if (node.level >= shape.baseDepth()
                     && shard().environment().nanos() - startedAtNanos > TIMEOUT_NANOS / 2) {
                 node.markLeavesDiffering();
@@ -169,7 +168,7 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
                 finish(new Aborted(RepairSession.Outcome.NOT_COMPARABLE));
             } else if (level >= shape.baseDepth() && digests.children().isEmpty()) {
                 inFlight--;
-                markLeavesDiffering(); // the peer has split its leaves less often
+                markLeavesDiffering(); // the peer's tree is shallower
                 compareQueuedNodes();
             } else if (!isConsistent(digests)) {
                 finish(new Aborted(RepairSession.Outcome.INVALID_REPLY));

@@ -22,7 +22,7 @@ import java.util.Map;
  */
 public final class TreeRebuilder {
 
-    /** After which a step is tried again for which the engine had too much to do. */
+    /** The delay before a step is retried if the storage engine was overloaded. */
     static final long RETRY_NANOS = 1_000_000_000L;
 
     private final ShardContext shard;
@@ -41,13 +41,13 @@ public final class TreeRebuilder {
         return shape;
     }
 
-    /** Rebuilds whatever is not trusted in the partition, in its turn, and then runs the task. */
+    /** Queues a rebuild of the partition's untrusted leaves. */
     void rebuildPartition(PartitionId partition, Runnable onDone) {
         callbacksByQueuedPartition.computeIfAbsent(partition, _ -> new ArrayList<>()).add(onDone);
         startIfIdle();
     }
 
-    /** The same, for nobody who waits: however often it is asked, nothing piles up. */
+    /** Queues a rebuild without a callback. Repeated calls queue the partition only once. */
     void rebuildPartition(PartitionId partition) {
         callbacksByQueuedPartition.computeIfAbsent(partition, _ -> new ArrayList<>());
         startIfIdle();
@@ -82,9 +82,9 @@ public final class TreeRebuilder {
     }
 
     /**
-     * Computes the leaves again, trusted or not, at once, and then runs the task.
+     * Recomputes the leaves, trusted or not, without waiting in the queue.
      *
-     * @throws IllegalArgumentException where there are no such leaves
+     * @throws IllegalArgumentException if the leaves do not exist
      */
     void rehashLeaves(PartitionId partition, LeafSpan leaves, Runnable onDone) {
         shard.recordEvent(Event.LEAVES_REHASHED);

@@ -12,10 +12,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ActiveOperations {
 
-    /** The most that wait for late replies after their answer. */
+    /**
+     * The maximum number of operations that have responded to the client, and still wait for late
+     * replies.
+     */
     static final int MAX_AWAITING_LATE_REPLIES = 1_024;
 
-    /** The most read repairs in progress, and the most surveys. */
+    /** The limit on concurrent read repairs, and separately on cluster-wide context reads. */
     private static final int MAX_READ_REPAIRS_OR_CONTEXT_READS = 256;
 
     private final Set<Operation<?>> awaitingLateReplies = new LinkedHashSet<>();
@@ -52,7 +55,10 @@ public final class ActiveOperations {
         operation.next = null;
     }
 
-    /** Whether the operation may go on after its answer, to hear late replies. */
+    /**
+     * Lets the operation wait for late replies after its response. Returns false if a count or
+     * memory limit is reached.
+     */
     public boolean tryAwaitLateReplies(Operation<?> operation) {
         return awaitingLateReplies.contains(operation)
                 || (awaitingLateReplies.size() < MAX_AWAITING_LATE_REPLIES
@@ -64,17 +70,20 @@ public final class ActiveOperations {
         awaitingLateReplies.remove(operation);
     }
 
-    /** While it is full, a read leaves its repair to the next one. */
+    /** Limits the read repairs in flight. While it is full, reads skip their repair. */
     public SendWindow readRepairLimiter() {
         return readRepairLimiter;
     }
 
-    /** They send no records, so large repairs keep none of them from beginning. */
+    /**
+     * Limits the cluster-wide context reads in flight. It is separate, so that large read repairs
+     * cannot block them.
+     */
     public SendWindow contextReadLimiter() {
         return contextReadLimiter;
     }
 
-    /** Tells each that the ring has changed, but for those that end meanwhile. */
+    /** Notifies all operations, except those that end during the iteration. */
     public void onRingChanged() {
         List<Operation<?>> snapshot = new ArrayList<>();
         for (Operation<?> operation = first; operation != null; operation = operation.next) {

@@ -20,19 +20,24 @@ import coterie.storage.Scan;
  */
 public final class BackgroundBudget {
 
-    /** Below this rate the budget of a whole node never falls. */
+    /** The minimum rate of a whole node, which is divided among its shards. */
     static final long NODE_FLOOR_BYTES_PER_SECOND = 4L << 20;
 
-    /** As many requests of clients a second leave a shard no CPU time to spare. */
+    /** At this rate of client requests, a shard is assumed to have no spare CPU time. */
     static final int BUSY_REQUESTS_PER_SECOND = 500;
 
-    /** The cost of a write beside its bytes, in bytes that take as long to read. */
+    /**
+     * The fixed cost of a write, expressed as the number of bytes that take equally long to read.
+     */
     static final long WRITE_OVERHEAD_BYTES = 12L << 10;
 
-    /** The same for a record of a transferred page, whose neighbours share LMDB's pages. */
+    /**
+     * The fixed cost of a record in a bulk transfer. It is lower because adjacent records share
+     * LMDB pages.
+     */
     static final long TRANSFER_OVERHEAD_BYTES = 2L << 10;
 
-    /** Above this rate the budget of a shard never rises. */
+    /** The maximum rate of one shard. */
     static final long CEILING_BYTES_PER_SECOND = 4L << 30;
 
     /**
@@ -40,32 +45,45 @@ public final class BackgroundBudget {
      */
     static final long REPLICA_CEILING_BYTES_PER_SECOND = 128L << 20;
 
-    /** How many times as fast as the clients' writes a backlog is worked off, at least. */
+    /** The minimum rate during a backlog, as a multiple of the clients' write rate. */
     static final double CATCH_UP_FACTOR = 1.25;
 
-    /** The rate at the start, and the least with a backlog, as a multiple of the floor. */
+    /**
+     * The base rate as a multiple of the floor. It is the initial rate, and the minimum during a
+     * backlog.
+     */
     static final int BASE_RATE_MULTIPLIER = 4;
 
     static final double GROWTH_FACTOR = 1.25;
 
     /**
-     * Writes that have to wait do so for this long, and then share messages, wake-ups and syncs.
+     * Throttled writes wait at least this long, so that they are batched into fewer messages,
+     * wake-ups and syncs.
      */
     static final long MIN_WAIT_NANOS = 20_000_000L;
 
-    /** An adaptive rate is saved up for this part of a second, because clients feel bursts. */
+    /**
+     * The bucket's capacity with an adaptive rate. It is small because bursts increase client
+     * latency.
+     */
     private static final double BURST_SECONDS = 0.1;
 
     private static final long PAGES_PER_SECOND = 64;
     private static final long MAX_PAGE_BYTES = 1L << 20;
 
-    /** A transferred page must be paid for before its receiver gives up. */
+    /**
+     * Limits a transfer page's size, so that its throttling delay ends before the receiver times
+     * out.
+     */
     private static final long TRANSFER_PAGES_PER_SECOND = 4;
 
-    /** Requests wait behind a page on both event loops and on the connection. */
+    /**
+     * Pages are smaller on a busy shard, because client requests queue behind them on both event
+     * loops and on the connection.
+     */
     private static final long BUSY_TRANSFER_PAGE_BYTES = 128L << 10;
 
-    /** About what a record costs to read besides its values. */
+    /** The approximate cost of reading a record, in addition to its values. */
     private static final long READ_OVERHEAD_BYTES = 128;
 
     private static final long SECOND_NANOS = 1_000_000_000L;
@@ -76,7 +94,7 @@ public final class BackgroundBudget {
     private final ClientLatency latency = new ClientLatency();
     private boolean isShardBusy;
 
-    // Counted since the last adjustment.
+    // This counter and the following fields cover the time since the last rate adjustment.
     private int requests;
     private boolean hasServedPeer;
     private long clientWriteBytes;
@@ -92,8 +110,8 @@ public final class BackgroundBudget {
     private long lastAdjustmentNanos;
 
     /**
-     * @param fixedBytesPerSecond the rate, or 0 for one that follows what clients feel
-     * @param shardCount of the node, which share its floor
+     * @param fixedBytesPerSecond the rate, or 0 to adapt it to client latency
+     * @param shardCount the number of shards that share the node's minimum rate
      */
     public BackgroundBudget(Environment environment, long fixedBytesPerSecond, int shardCount) {
         this.environment = environment;
@@ -105,39 +123,41 @@ public final class BackgroundBudget {
         this.lastAdjustmentNanos = lastRefillNanos;
     }
 
-    /** A client's request has taken so long. */
     public void recordClientLatency(long nanos) {
         latency.add(nanos);
         requests++;
         adjustRateIfDue();
     }
 
-    /** This shard stores a client's write of so many bytes. */
+    /** Records a client write that this shard stores. */
     public void recordClientWrite(long bytes) {
         clientWriteBytes += bytes + WRITE_OVERHEAD_BYTES;
     }
 
-    /** The same for a write that this shard coordinates. */
+    /** Records a client write that this shard both coordinates and stores. */
     public void recordCoordinatedWrite(long bytes) {
         recordClientWrite(bytes);
         coordinatedBytes += bytes + WRITE_OVERHEAD_BYTES;
     }
 
-    /** This shard serves another node's read, or its request for a strong key. */
+    /** Records that this shard served another node's read or strong key request. */
     public void recordPeerRequest() {
         hasServedPeer = true;
     }
 
-    /** The cost of sending or storing a page of records, which is part of a backlog. */
+    /**
+     * Returns the cost of sending or storing a page of records, and records that there is a
+     * backlog.
+     */
     public long transferCostBytes(int records, long bytes) {
         hasBacklog |= records > 0;
         return hasFixedRate ? bytes : bytes + records * TRANSFER_OVERHEAD_BYTES;
     }
 
     /**
-     * Spends on one write. Where the rate was fixed in bytes, it costs its bytes.
+     * Charges one background write. With a fixed rate, no overhead is added to its size.
      *
-     * @return as {@link #spend}
+     * @return the delay, as for {@link #spend}
      */
     public long spendOnWrite(long bytes) {
         hasBacklog = true;
@@ -145,8 +165,9 @@ public final class BackgroundBudget {
     }
 
     /**
-     * The same for sending a hint. The hints for a node are spread over the others, so each sender
-     * has to outrun only the writes that it coordinates, not all that it stores.
+     * Like {@link #spendOnWrite}, for sending a hint. The hints for a node are spread over the
+     * other nodes, so each sender has to outpace only the writes that it coordinates, not all that
+     * it stores.
      */
     public long spendOnHint(long bytes) {
         hasSentHints = true;
@@ -159,9 +180,9 @@ public final class BackgroundBudget {
     }
 
     /**
-     * Spends.
+     * Takes tokens from the bucket, which may go into debt.
      *
-     * @return how long to wait before anything else is done in the background, 0 for not at all
+     * @return the nanoseconds to wait before further background work, or 0
      */
     public long spend(long bytes) {
         adjustRateIfDue();
@@ -178,10 +199,10 @@ public final class BackgroundBudget {
     }
 
     /**
-     * Spends on what somebody waits for, who would give up and ask again. No debt is made that
-     * takes longer to pay than that.
+     * Charges work for a requester that would time out and retry after a long delay. Waives the
+     * part of the charge that would take longer than {@code maxWaitNanos} to repay.
      *
-     * @return as {@link #spend}, but no more than the longest wait
+     * @return the delay, as for {@link #spend}, but at most {@code maxWaitNanos}
      */
     public long spendWithMaxWait(long bytes, long maxWaitNanos) {
         long waitNanos = spend(bytes);
@@ -191,8 +212,8 @@ public final class BackgroundBudget {
     }
 
     /**
-     * After how many bytes a page is to end, where many are read side by side: each waits for the
-     * debts of all before it.
+     * The page size limit for concurrent scans. It is a small part of the rate, because each page
+     * is delayed by the cost of all earlier pages.
      */
     public long maxScanPageBytes() {
         return Math.clamp((long) bytesPerSecond / PAGES_PER_SECOND, 1, MAX_PAGE_BYTES);
@@ -207,7 +228,7 @@ public final class BackgroundBudget {
                 : affordable;
     }
 
-    /** What it costs to read a page of records. */
+    /** Returns the cost of reading a page of records. */
     public static long readCostBytes(Page<Scan.Entry, Key> page) {
         long bytes = 0;
         for (Scan.Entry entry : page.entries()) {
@@ -216,13 +237,13 @@ public final class BackgroundBudget {
         return bytes;
     }
 
-    /** Whether clients have lately left the shard no CPU time to spare. */
+    /** Whether the recent rate of client requests left the shard no spare CPU time. */
     public boolean isShardBusy() {
         adjustRateIfDue();
         return isShardBusy;
     }
 
-    /** The rate; from any thread. */
+    /** The current rate. Thread-safe. */
     public long bytesPerSecond() {
         return (long) bytesPerSecond;
     }
@@ -255,7 +276,8 @@ public final class BackgroundBudget {
         }
         double baseRate = BASE_RATE_MULTIPLIER * floorBytesPerSecond;
         double spentRate = spentBytes / seconds;
-        // A rate that was not used up has not been tested against latency.
+        // Latency shows only the effect of the rate actually used, so an unused allowance is not
+        // the basis for growth.
         double usedRate = hasWaited ? bytesPerSecond : Math.min(bytesPerSecond, spentRate);
         boolean isCatchingUp = hasBacklog || hasSentHints;
         double targetRate =

@@ -15,7 +15,9 @@ public record Backoff(long initialDelayNanos, long maxNanos) {
         return overflows ? maxNanos : Math.min(initialDelayNanos << failures, maxNanos);
     }
 
-    /** Between half the ceiling and all of it, so that nodes do not all retry at once. */
+    /**
+     * Returns between half and all of the maximum delay, so that nodes do not all retry at once.
+     */
     public long jitteredDelayNanos(int failures, RandomGenerator random) {
         long ceiling = maxDelayNanos(failures);
         return ceiling / 2 + random.nextLong(ceiling / 2 + 1);

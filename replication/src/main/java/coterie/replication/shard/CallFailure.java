@@ -5,8 +5,9 @@ import coterie.replication.transport.message.PeerReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a request was not served.
+ * The failure of a request to a peer.
  *
- * @param rejection null if the peer did not reject it, in which case it may have taken effect
+ * @param rejection null if the peer did not reject the request, in which case it may have taken
+ *     effect
  */
 public record CallFailure(ReplicaState state, PeerReply.@Nullable Refused rejection) {}

@@ -8,24 +8,26 @@ import java.util.Arrays;
  */
 final class ClientLatency {
 
-    /** Fewer requests say little about a 99th percentile. */
+    /** The minimum sample size for a useful estimate of the 99th percentile. */
     private static final int MIN_REQUESTS = 50;
 
     private static final double TOLERATED_LATENCY_RATIO = 1.5;
     private static final long TOLERATED_EXTRA_NANOS = 1_000_000;
 
-    /** The weight of a quiet period in the baseline. */
+    /** The weight of a new measurement in the baseline's moving average. */
     private static final double SMOOTHING = 0.2;
 
     /** Limits how far one stall raises the baseline. */
     private static final double MAX_BASELINE_GROWTH = 1.1;
 
-    /** With a backlog, even a quiet period may show the queues that repair has caused. */
+    /**
+     * A stricter limit during a repair backlog, when latency may include queueing caused by earlier
+     * repair work.
+     */
     private static final double MAX_BASELINE_GROWTH_WITH_BACKLOG = 1.01;
 
     private static final int BUCKETS = 256;
 
-    /** Buckets for each doubling of the time. */
     private static final int BUCKETS_PER_DOUBLING = 4;
 
     private final int[] histogram = new int[BUCKETS];
@@ -39,11 +41,11 @@ final class ClientLatency {
     }
 
     /**
-     * Whether the requests since the last verdict were too slow. If there are too few, they count
-     * towards the next verdict.
+     * Whether the latency since the last evaluation exceeds the baseline by more than the
+     * tolerance. If there are too few requests, they carry over to the next evaluation.
      *
-     * @param isBackgroundQuiet whether there was hardly any background work, so that they show the
-     *     baseline
+     * @param isBackgroundQuiet whether there was so little background work that these requests can
+     *     update the baseline
      * @param hasBacklog whether records were waiting to be repaired
      */
     boolean hasRisen(boolean isBackgroundQuiet, boolean hasBacklog) {

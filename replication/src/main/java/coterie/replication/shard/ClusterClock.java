@@ -8,9 +8,10 @@ import org.jspecify.annotations.Nullable;
  * A node's cluster time: the time that the leader last granted, advanced by the monotonic clock. A
  * wrong wall clock on this node does not affect it. Thread-safe.
  *
- * <p>After most wall clocks have stepped, nobody can tell whether the old or the new time is right.
- * The leader then grants both. Values expire by the earlier one, and a time to live counts from the
- * later one, so no value expires early whichever prevails.
+ * <p>A <em>step</em> is a sudden jump of a wall clock. After most members' wall clocks have
+ * stepped, it is unknown whether the old or the new time is right. The leader then grants both.
+ * Values expire by the earlier one, and a time to live counts from the later one, so no value
+ * expires early in either case.
  */
 public final class ClusterClock {
 
@@ -24,7 +25,7 @@ public final class ClusterClock {
 
     private final Environment environment;
 
-    /** The time that continues from before any recent step. */
+    /** The granted time that ignores any recent wall-clock step. */
     private volatile @Nullable Reading steadyTime;
 
     /** The time that most wall clocks show. */
@@ -35,10 +36,12 @@ public final class ClusterClock {
 
     private volatile boolean isGrantNeeded;
 
-    /** What a clock showed at a moment of this node's monotonic clock. */
+    /**
+     * A clock's value, paired with the time on this node's monotonic clock at which it was read.
+     */
     public record Reading(long millis, long atNanos) {
 
-        /** What that clock shows at a later moment. */
+        /** Extrapolates the reading to a later monotonic time. */
         public long millisAt(long nowNanos) {
             return millis + (nowNanos - atNanos) / NANOS_PER_MILLI;
         }
@@ -66,7 +69,7 @@ public final class ClusterClock {
         return selectGrantedMillis(Math::min);
     }
 
-    /** The latest that the time may turn out to be, or {@link Value#NO_TIME}. */
+    /** The later of the two granted times, or {@link Value#NO_TIME}. */
     public long upperBoundMillis() {
         return selectGrantedMillis(Math::max);
     }
@@ -121,9 +124,7 @@ public final class ClusterClock {
         return isUnexplained(wallClock());
     }
 
-    /**
-     * How far a step that cluster time may yet follow has put this node's wall clock ahead, or 0.
-     */
+    /** How far this node's wall clock is ahead of cluster time while a step is unresolved, or 0. */
     long steppedAheadMillis() {
         return steadyTime != null && (stepMillis() > 0 || hasUnexplainedStep())
                 ? Math.max(0, environment.wallMillis() - millis())
@@ -134,7 +135,7 @@ public final class ClusterClock {
         return !wall.isNear(lastTrustedWallClock) && !wall.isNear(majorityTime);
     }
 
-    /** Follows the wall clock, unless it has an unexplained step. */
+    /** Accepts the current wall clock as trusted, unless it has an unexplained step. */
     public void updateTrustedWallClock() {
         Reading wall = wallClock();
         if (!isUnexplained(wall)) {
@@ -142,24 +143,27 @@ public final class ClusterClock {
         }
     }
 
-    /** The step of this node's wall clock to this reading has turned out to be its own. */
+    /**
+     * Accepts this reading as trusted, after it turned out that only this node's wall clock
+     * stepped.
+     */
     public void acceptLocalStep(Reading wall) {
         lastTrustedWallClock = wall;
     }
 
-    /** The time that continues from before any recent step, or null. */
+    /** The granted time that ignores any recent wall-clock step, or null before the first grant. */
     public @Nullable Reading steadyTime() {
         return steadyTime;
     }
 
-    /** Whether a caller has lacked the time since the leader's last response. */
+    /** Whether {@link #trustedMillisOrRequestGrant} has failed since the leader's last response. */
     public boolean isGrantNeeded() {
         return isGrantNeeded;
     }
 
-    /** The leader has responded. Either time may be {@link Value#NO_TIME}. */
+    /** Applies the times in the leader's response. Either may be {@link Value#NO_TIME}. */
     public void onTimeGranted(long steadyMillis, long majorityMillis) {
-        // A new leader may not have heard enough clocks yet, so a known step stays in force.
+        // A new leader may not have collected enough clock readings yet, so a known step is kept.
         long current =
                 majorityMillis == Value.NO_TIME && stepMillis() == 0
                         ? steadyMillis

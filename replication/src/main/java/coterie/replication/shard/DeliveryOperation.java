@@ -20,7 +20,6 @@ import java.util.function.Consumer;
  */
 public abstract class DeliveryOperation<T> extends Operation<T> {
 
-    /** The most records in progress. */
     public static final int MAX_IN_FLIGHT = 128;
 
     private static final UpdateOutcome OVERLOADED =
@@ -35,36 +34,34 @@ public abstract class DeliveryOperation<T> extends Operation<T> {
     }
 
     /**
-     * Brings what there is, as long as it {@link #canSendMore}. Called whenever something has
-     * ended, or a pause has.
+     * Delivers waiting records while {@link #canSendMore} is true. Called whenever a delivery or a
+     * pause ends.
      */
     protected abstract void sendMoreOrFinish();
 
-    /** How many records told this node something new. */
+    /** The number of delivered records that changed local storage. */
     public final int locallyChangedRecords() {
         return locallyChangedRecords;
     }
 
-    /** Whether another record may be brought now. */
     protected final boolean canSendMore() {
         return !hasEnded() && !isPaused && !isSendWindowFull();
     }
 
-    /** Whether as much is in progress as may be. */
     protected final boolean isSendWindowFull() {
         return window.isFull();
     }
 
-    /** Whether nothing is in progress, and no pause either. */
+    /** Whether nothing is in flight and the operation is not paused. */
     protected final boolean isIdle() {
         return !isPaused && window.isEmpty();
     }
 
     /**
-     * Counts something as in progress until what is returned hears of its end.
+     * Counts a task in the send window until the returned callback is called.
      *
-     * @param bytes of the record that it moves, if any
-     * @param onResult is told whether it went well, unless the operation has ended before
+     * @param bytes the size of the task's record, or 0 if it has none
+     * @param onResult receives whether the task succeeded, unless the operation has already ended
      */
     protected final Consumer<Boolean> trackInFlight(long bytes, Consumer<Boolean> onResult) {
         window.acquire(bytes);
@@ -80,9 +77,7 @@ public abstract class DeliveryOperation<T> extends Operation<T> {
     }
 
     /**
-     * Brings a record to a node.
-     *
-     * @param onResult is told whether the node holds it durably
+     * @param onResult receives whether the node has stored the record durably
      */
     protected final void deliverRecord(
             NodeId to, Key key, ReplicatedRecord record, Consumer<Boolean> onResult) {
@@ -132,7 +127,7 @@ public abstract class DeliveryOperation<T> extends Operation<T> {
                         });
     }
 
-    /** Brings nothing more for so long. */
+    /** Suspends further deliveries for this time, unless they are already paused. */
     protected void pause(long nanos) {
         if (nanos > 0 && !isPaused) {
             isPaused = true;

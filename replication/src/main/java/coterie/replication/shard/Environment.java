@@ -5,7 +5,7 @@ import coterie.ring.NodeId;
 import java.util.random.RandomGenerator;
 
 /**
- * The clock, timers, randomness and network that a shard's roles use. Vert.x and the operating
+ * The clock, timers, randomness and network that a shard's components use. Vert.x and the operating
  * system implement it in production. The simulator uses a virtual clock and a seeded network.
  *
  * <p>Each shard has its own. It is used only on the shard's mailbox, where its timers also fire.
@@ -13,8 +13,8 @@ import java.util.random.RandomGenerator;
 public interface Environment {
 
     /**
-     * A monotonic clock in nanoseconds from an arbitrary origin, which goes on while the machine
-     * sleeps. The one method that any thread may call.
+     * A monotonic clock in nanoseconds from an arbitrary origin, which keeps running while the
+     * machine sleeps. This is the only thread-safe method.
      */
     long nanos();
 
@@ -27,27 +27,26 @@ public interface Environment {
     RandomGenerator random();
 
     /**
-     * Sends a message, with no promise that it arrives, arrives once, or in order. A message to
-     * this node itself goes to the shard that it concerns, and never arrives before this call
-     * returns.
+     * Sends a message, which may be lost, duplicated or reordered. A message to this node itself
+     * goes to the responsible shard, and never arrives before this call returns.
      */
     void send(NodeId to, Message message);
 
-    /** Whether so much already waits for the peer that a large message would be dropped. */
+    /** Whether the peer's send queue is so full that a large message would be dropped. */
     default boolean isCongested(NodeId peer) {
         return false;
     }
 
-    /** Runs the task once after the delay, unless it is cancelled before. */
+    /** Runs the task once after the delay, unless it is cancelled first. */
     Timer schedule(long delayNanos, Runnable task);
 
     /**
-     * Runs the task once, when the clock next shows a multiple of the period. Tasks that recur so
-     * share their wake-ups, which cost an idle node more than the tasks do.
+     * Runs the task once, when the clock next reaches a multiple of the period. This lets periodic
+     * tasks share wake-ups, which cost an idle node more than the tasks do.
      */
     default Timer scheduleAligned(long periodNanos, Runnable task) {
         long delayNanos = periodNanos - Math.floorMod(nanos(), periodNanos);
-        // A timer that fired a little early would otherwise run its task twice for one beat.
+        // A timer that fired slightly early would otherwise run its task twice in one period.
         return schedule(
                 delayNanos < periodNanos / 10 ? delayNanos + periodNanos : delayNanos, task);
     }
@@ -55,7 +54,7 @@ public interface Environment {
     /** A scheduled task. */
     interface Timer {
 
-        /** Makes sure that the task does not run any more. Does nothing if it has run. */
+        /** Cancels the task. Does nothing if it has already run. */
         void cancel();
     }
 }

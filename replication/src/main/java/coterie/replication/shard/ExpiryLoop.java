@@ -16,7 +16,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Walks the due rows of a shard's expiry index each second, within the background budget. */
+/**
+ * Frees expired values. It scans a shard's expiry index once a second, within the background
+ * budget.
+ */
 public final class ExpiryLoop {
     /** A value is freed this long after its expiry, when every node already hides it. */
     public static final long DELETION_DELAY_MILLIS = 10_000;
@@ -25,8 +28,8 @@ public final class ExpiryLoop {
     private static final long INTERVAL_NANOS = 1_000_000_000L;
 
     /**
-     * The cost of a row; a page also costs one write. If each row did, a busy node would free
-     * values more slowly than clients write them.
+     * The budget cost of a row. A whole page is charged as one write: at one write per row, a busy
+     * node would free values more slowly than clients write them.
      */
     private static final long RECORD_COST_BYTES = 64;
 
@@ -59,7 +62,7 @@ public final class ExpiryLoop {
 
     private static void freeRecords(
             ShardContext shard, List<ExpiryScan.Entry> rows, long untilMillis, Runnable onDone) {
-        // A key may also have stale rows, and a commit changes each key once.
+        // The index may have several rows for a key, but a commit may change each key only once.
         SortedMap<Key, CommitStep> steps = new TreeMap<>();
         int[] completed = {0};
         UpdateListener listener =
@@ -90,7 +93,7 @@ public final class ExpiryLoop {
         }
     }
 
-    /** How long the oldest row had been due when it was last seen, or 0. From any thread. */
+    /** How long the oldest row had been due at the last scan, or 0. Thread-safe. */
     public long overdueMillis() {
         return overdueMillis;
     }

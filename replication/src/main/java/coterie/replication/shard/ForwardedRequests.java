@@ -11,10 +11,8 @@ import java.util.function.Consumer;
  */
 public final class ForwardedRequests {
 
-    /** How long a forwarded write is remembered. */
     static final long RETENTION_NANOS = 60_000_000_000L;
 
-    /** The most that are remembered. */
     static final int MAX_ENTRIES = 65_536;
 
     private final Environment environment;
@@ -33,9 +31,9 @@ public final class ForwardedRequests {
     }
 
     /**
-     * Runs the write, unless it has been seen: then its answer is given again, or is still to come.
-     * A rejection is such an answer: whoever heard it has gone elsewhere, and a duplicate that were
-     * served then would make a second sibling.
+     * Runs the write unless it is a duplicate. A duplicate gets the cached reply, or is ignored
+     * while the original is still running. Rejections are cached too: the sender has then tried
+     * another replica, so executing a duplicate would create a second sibling.
      */
     public void executeOnce(
             NodeId from,
@@ -62,7 +60,6 @@ public final class ForwardedRequests {
         }
     }
 
-    /** Whether the write has been seen, and is remembered. */
     public boolean contains(NodeId from, long id) {
         return recent.find(from, id) != RecentReplies.NOT_FOUND;
     }

@@ -15,7 +15,7 @@ public record HintSettings(boolean enabled, long maxAgeMillis) {
 
     public HintSettings {
         if (maxAgeMillis < 1) {
-            throw new IllegalArgumentException("hints of no age: " + maxAgeMillis);
+            throw new IllegalArgumentException("maxAgeMillis must be positive: " + maxAgeMillis);
         }
     }
 }

@@ -60,7 +60,7 @@ public final class JobQueue<J, R> {
         return running;
     }
 
-    /** The same listener, which is no longer called after the next {@link #clear}. */
+    /** Wraps a listener so that it is no longer called after the next {@link #clear}. */
     public <T> Consumer<T> ignoreAfterClear(Consumer<T> listener) {
         int current = generation;
         return value -> {
@@ -72,7 +72,7 @@ public final class JobQueue<J, R> {
 
     private void startJobs() {
         if (isStarting) {
-            return; // jobs that end at once must not deepen the stack
+            return; // avoids recursion when jobs complete synchronously
         }
         isStarting = true;
         while (running.size() < maxRunning && !waiting.isEmpty()) {

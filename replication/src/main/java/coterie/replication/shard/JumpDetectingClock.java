@@ -4,9 +4,9 @@ import java.util.function.LongSupplier;
 
 /**
  * A shard's wall clock, which also tracks how long it has run without jumping ahead of the
- * monotonic clock. Anything that it timestamped is at least as old as the lesser of that duration
- * and the timestamp's age. Consulting every replica is not enough, because one bad time server can
- * set all their clocks.
+ * monotonic clock. A timestamp's true age is at least the lesser of that duration and its apparent
+ * age. Comparing the replicas' clocks would not reveal a jump, because one faulty time server can
+ * make all of them jump.
  */
 public final class JumpDetectingClock {
 
@@ -18,7 +18,7 @@ public final class JumpDetectingClock {
     private final LongSupplier wallMillis;
     private long lastJumpNanos;
 
-    /** The earliest that the wall clock has put that moment at. */
+    /** The lowest wall-clock estimate so far of the moment {@link #lastJumpNanos}. */
     private long lastJumpWallMillis;
 
     JumpDetectingClock(LongSupplier nanos, LongSupplier wallMillis) {
@@ -28,7 +28,7 @@ public final class JumpDetectingClock {
         this.lastJumpWallMillis = wallMillis.getAsLong();
     }
 
-    /** The time for a stamp. */
+    /** Reads the wall clock, and checks it for a forward jump. */
     public long wallMillis() {
         long nowNanos = nanos.getAsLong();
         long nowMillis = wallMillis.getAsLong();
@@ -42,7 +42,7 @@ public final class JumpDetectingClock {
         return nowMillis;
     }
 
-    /** The time since its last jump ahead, or since the shard's start. */
+    /** The time since the last forward jump, or since the shard started. */
     public long millisSinceLastJump() {
         long _ = wallMillis();
         return (nanos.getAsLong() - lastJumpNanos) / NANOS_PER_MILLI;

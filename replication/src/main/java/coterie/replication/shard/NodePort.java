@@ -15,33 +15,42 @@ public interface NodePort {
 
     ClusterClock clock();
 
-    /** Whether the node holds the member for alive. */
+    /** Whether the failure detector considers the member alive. */
     boolean isReachable(NodeId member);
 
-    /** Whether the node may answer strict requests, by the first shard's clock. */
+    /** Whether the node may serve strict requests at this time, on the first shard's clock. */
     boolean mayServeStrict(long nowNanos);
 
-    /** Whether the node knows by now if its directory was rolled back. */
+    /** Whether the node has finished checking if its data directory was rolled back. */
     boolean isRollbackCheckDone();
 
-    /** Whether it has that knowledge from another member, and not from waiting in vain. */
+    /**
+     * Whether another member confirmed the result of the rollback check, as opposed to the check
+     * timing out.
+     */
     boolean isRollbackCheckConfirmed();
 
     /**
-     * Asks the member for what is agreed on: it is said to go by a newer ring. Any number of calls
-     * cost one request at a time.
+     * Fetches the cluster metadata from a member that reportedly has a newer ring. At most one such
+     * request is in flight.
      */
     void fetchRing(NodeId from);
 
-    /** Null if the node's data directory is never restored. */
+    /**
+     * The members that record this node's storage position for rollback detection, or null if its
+     * data directory is never restored from a backup.
+     */
     @Nullable RollbackWitnesses rollbackWitnesses();
 
-    /** Has all shards know the age of the node's oldest hint. */
+    /** Reports the age of this node's oldest hint to all its shards. */
     void publishOldestHintAge();
 
-    /** Has the node look for the id of its disk again, since a partition has lost it. */
+    /** Determines the node's disk id again, after a partition has lost its copy of the id. */
     void reloadDiskId();
 
-    /** Brings a transaction's step to the shard of its key, where the listener is called. */
+    /**
+     * Executes a transaction step on the shard that owns its key. The listener is called on that
+     * shard.
+     */
     void executeTransactionStep(StrongRequest request, Consumer<StrongOutcome> listener);
 }

@@ -30,8 +30,8 @@ public record NodeSettings(
     private static final long DEFAULT_MAX_RECORD_MEMORY_BYTES = 256L << 20;
 
     /**
-     * Of a node that was told nothing: 100 siblings of 10 MiB, a probe a second, 4,096 requests in
-     * flight.
+     * The defaults: at most 100 siblings and 10 MiB per key, one probe per second, and 4,096
+     * requests in flight.
      */
     public static final NodeSettings DEFAULT =
             new NodeSettings(
@@ -42,7 +42,7 @@ public record NodeSettings(
                     RepairSettings.DEFAULT,
                     0);
 
-    /** Of a node that was told nothing of the ring or of its heap. */
+    /** Uses the default memory limit and ring settings. */
     public NodeSettings(
             SiblingLimits siblingLimits,
             long probeIntervalNanos,

@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class Operation<T> {
 
-    /** How long whoever has too much to do is left alone before it is asked again. */
+    /** The delay before a request to an overloaded node is retried. */
     protected static final long OVERLOAD_PAUSE_NANOS = 50_000_000L;
 
-    /** How often a request that waits for room in a peer's queue tries again. */
+    /** The retry interval while a peer's send queue is full. */
     private static final long CONGESTION_PAUSE_NANOS = 10_000_000L;
 
     private final ShardContext shard;
@@ -57,12 +57,12 @@ public abstract class Operation<T> {
         this.deadline = shard.environment().nanos() + timeoutNanos;
     }
 
-    /** The time is up: answer what there is to answer, and end. */
+    /** Called at the deadline. It must report any outstanding result and end the operation. */
     protected abstract void onDeadline();
 
     /**
-     * The shard goes by another ring from now on, and so does this operation, which has not ended.
-     * Most have nothing to change: the few requests that are rejected are as good as lost.
+     * Called when the shard adopts a new ring while this operation is running. Most operations need
+     * not react, and treat requests rejected for their old epoch as failed.
      */
     protected void onRingChanged() {}
 
@@ -74,7 +74,10 @@ public abstract class Operation<T> {
         return tracer;
     }
 
-    /** For an operation that continues after its response, or hands its request to another. */
+    /**
+     * Exposes the result listener, for operations that continue after responding or delegate to
+     * another operation.
+     */
     protected final Consumer<T> listener() {
         return listener;
     }
@@ -87,12 +90,15 @@ public abstract class Operation<T> {
         return Math.max(0, deadline - shard.environment().nanos());
     }
 
-    /** What is left of the time, as messages carry it: at least 1. */
+    /** The remaining timeout for use in messages, at least 1. */
     protected final int remainingMillis() {
         return (int) Math.max(1, remainingNanos() / 1_000_000);
     }
 
-    /** Counts a record of this size as held until the end, in the place of a smaller one. */
+    /**
+     * Raises this operation's memory reservation to the size of a record. The reservation is
+     * released when the operation ends.
+     */
     protected final void reserveMemory(long bytes) {
         if (!ended && bytes > reservedBytes && bytes >= RecordMemoryUsage.MIN_COUNTED_BYTES) {
             shard.recordMemory().add(bytes - reservedBytes);
@@ -101,8 +107,8 @@ public abstract class Operation<T> {
     }
 
     /**
-     * Holds a reply's record. An operation that holds nothing yet must find room; one that does may
-     * continue, so that some operation always finishes.
+     * Reserves memory for a reply's record. The limit applies only to an operation without a
+     * reservation, so that some operation can always finish.
      */
     protected final boolean tryReserveMemory(long bytes) {
         boolean isAllowed = reservedBytes > 0 || hasMemoryFor(bytes);
@@ -112,7 +118,7 @@ public abstract class Operation<T> {
         return isAllowed;
     }
 
-    /** Whether the node has room for one more record of this size. */
+    /** Whether the node's memory limit allows another record of this size. */
     protected final boolean hasMemoryFor(long bytes) {
         return bytes < RecordMemoryUsage.MIN_COUNTED_BYTES
                 || !shard.recordMemory().isLimitReached();
@@ -122,7 +128,7 @@ public abstract class Operation<T> {
         return reservedBytes == 0 || shard.recordMemory().allowsAwaitingLateReplies();
     }
 
-    /** Sees to it that the operation ends. */
+    /** Registers the operation as active, and starts its deadline timer. */
     protected final void armDeadline() {
         if (!ended && !isRegistered) {
             isRegistered = true;
@@ -140,10 +146,7 @@ public abstract class Operation<T> {
         return timers.getLast();
     }
 
-    /**
-     * Puts a request to a peer, unless there is no connection to it or the operation has ended;
-     * false then.
-     */
+    /** Sends a request. Returns false if the peer is disconnected or the operation has ended. */
     protected final <R extends PeerReply> boolean trySend(
             NodeId peer,
             LongFunction<? extends PeerRequest<R>> request,
@@ -155,7 +158,8 @@ public abstract class Operation<T> {
             requestIds.add(shard.pendingCalls().send(peer, request, handler));
             return true;
         }
-        // Back-pressure: the operation keeps its record, and so delays the admission of others.
+        // Back-pressure: the operation keeps its memory reservation while it waits, which limits
+        // the admission of new requests.
         int generation = requestGeneration;
         schedule(
                 CONGESTION_PAUSE_NANOS,
@@ -205,7 +209,7 @@ public abstract class Operation<T> {
                 failure -> onResult.accept(failure.rejection() != null));
     }
 
-    /** Does not wait for the answers to its requests any more. */
+    /** Stops waiting for replies to all requests sent so far. */
     protected final void abandonRequests() {
         for (int i = 0; i < requestIds.size(); i++) {
             shard.pendingCalls().abandon(requestIds.get(i));

@@ -23,7 +23,7 @@ public final class PeerCall extends Operation<Runnable> {
         this.isUnreachable = !shard.canSendTo(peer);
     }
 
-    /** Fails without a request if the peer is suspected or silent. */
+    /** Makes the call fail without sending if the peer is unreachable or has stopped replying. */
     public PeerCall onlyIfResponsive() {
         isUnreachable |= !peer.equals(shard().self()) && !shard().isResponsive(peer);
         return this;

@@ -21,24 +21,26 @@ import java.util.function.Predicate;
  */
 public final class PeerLatencies {
 
-    /** The least and the most time to wait before a read is hedged. */
+    /** The bounds of the delay before a read is hedged. */
     static final long MIN_HEDGE_NANOS = 1_000_000;
 
     static final long MAX_HEDGE_NANOS = 500_000_000;
 
-    /** So long may a peer owe its answers until it counts as out of reach. */
+    /**
+     * A peer counts as unresponsive after a request has waited this long without any reply from it.
+     */
     public static final long UNRESPONSIVE_AFTER_NANOS = 500_000_000L;
 
-    /** The share of a request's time after which its timeout ends anyway. */
+    /** The fallback delay is at most the request's timeout divided by this number. */
     private static final int FALLBACK_DELAY_DIVISOR = 3;
 
     /**
-     * Whoever has owed one for longer, and is still connected, is there: the answer was lost. By
-     * then the transport has given up a connection on which nothing is heard.
+     * After this time, a missing reply is assumed lost and the peer counts as responsive again. The
+     * transport would have closed a completely silent connection by then.
      */
     static final long REPLY_LOST_AFTER_NANOS = 6_000_000_000L;
 
-    /** For so long a peer is asked last that was found to be behind. */
+    /** How long a stale peer is ranked last among the reachable peers. */
     private static final long STALE_PENALTY_NANOS = 1_000_000_000L;
 
     private static final long INITIAL_ESTIMATE_NANOS = 10_000_000;
@@ -64,12 +66,14 @@ public final class PeerLatencies {
         }
     }
 
-    /** How long a request of so much time waits for a silent node until it asks another one. */
+    /**
+     * Returns how long a request with this timeout waits for a reply before it tries another node.
+     */
     public static long fallbackDelayNanos(long timeoutNanos) {
         return Math.min(UNRESPONSIVE_AFTER_NANOS, timeoutNanos / FALLBACK_DELAY_DIVISOR);
     }
 
-    /** The peer was asked something to which it owes an answer at once. */
+    /** Records a request to which a prompt reply is expected. */
     void onRequestSent(NodeId peer, long now) {
         PeerStats stats = peers.computeIfAbsent(peer, _ -> new PeerStats());
         if (!stats.isReplyPending || now - stats.pendingSinceNanos > REPLY_LOST_AFTER_NANOS) {
@@ -78,7 +82,7 @@ public final class PeerLatencies {
         }
     }
 
-    /** The peer has answered something, be it late. */
+    /** Records any reply, including a late one. */
     void onReply(NodeId peer, long now) {
         PeerStats stats = peers.computeIfAbsent(peer, _ -> new PeerStats());
         stats.hasReplied = true;
@@ -87,8 +91,9 @@ public final class PeerLatencies {
     }
 
     /**
-     * The peer has forgotten writes or missed them: its reply did not count, or it took a hint. Its
-     * next replies will hardly do, and each would cost a read one more round trip and a repair.
+     * Records that the peer has lost or missed writes: its reply was unverified, or it received a
+     * hint. Its next replies are probably stale too, and each would cost a read another round trip
+     * and a repair.
      */
     public void markStale(NodeId peer, long now) {
         PeerStats stats = peers.computeIfAbsent(peer, _ -> new PeerStats());
@@ -96,7 +101,7 @@ public final class PeerLatencies {
         stats.staleAtNanos = now;
     }
 
-    /** The connection broke: what the peer was asked it will not answer any more. */
+    /** Stops expecting replies from the peer. */
     void onDisconnected(NodeId peer) {
         PeerStats stats = peers.get(peer);
         if (stats != null) {
@@ -105,13 +110,12 @@ public final class PeerLatencies {
         }
     }
 
-    /** Whether the peer has shown within its usual latency that it is there. */
+    /** Whether the time since the peer's last reply is within its 95th percentile latency. */
     public boolean hasRepliedRecently(NodeId peer, long now) {
         PeerStats stats = peers.get(peer);
         return stats != null && stats.hasReplied && now - stats.lastReplyNanos <= stats.p95Nanos;
     }
 
-    /** Whether the peer has owed every answer for so long that others are to be asked. */
     boolean isUnresponsive(NodeId peer, long now) {
         PeerStats stats = peers.get(peer);
         return stats != null && stats.replyWaitNanos(now) >= UNRESPONSIVE_AFTER_NANOS;
@@ -125,16 +129,16 @@ public final class PeerLatencies {
         stats.p95Nanos = Math.clamp(stats.p95Nanos, MIN_HEDGE_NANOS, MAX_HEDGE_NANOS);
     }
 
-    /** The recent mean in nanoseconds; a guess for a peer that has not answered yet. */
+    /** The recent mean latency, or the initial estimate for a peer that has not replied yet. */
     double meanNanos(NodeId peer) {
         PeerStats stats = peers.get(peer);
         return stats == null ? INITIAL_ESTIMATE_NANOS : stats.meanNanos;
     }
 
     /**
-     * The nodes in the order in which a request asks them: this one, then those in reach, the
-     * quickest first. Whoever owes an answer for longer than usual is as slow as that, and one that
-     * is behind as slow as a peer in reach can be.
+     * Returns the nodes in the order in which to contact them: this node, then reachable peers by
+     * expected latency, then the rest. A peer with an overdue reply is ranked by the time waited so
+     * far, and a stale peer by {@link #UNRESPONSIVE_AFTER_NANOS}.
      */
     List<NodeId> rankByLatency(
             List<NodeId> nodes, NodeId self, Predicate<NodeId> isReachable, long now) {
@@ -166,7 +170,7 @@ public final class PeerLatencies {
                 : stats.meanNanos;
     }
 
-    /** How long to wait for the peer before another one is asked as well. */
+    /** How long to wait for the peer before another replica is queried as well. */
     public long hedgeAfterNanos(NodeId peer) {
         PeerStats stats = peers.get(peer);
         return stats == null ? INITIAL_ESTIMATE_NANOS : (long) stats.p95Nanos;

@@ -7,32 +7,31 @@ import coterie.ring.NodeId;
 /** Receives messages and connection events from the peer transport. Thread-safe. */
 public interface PeerListener {
 
-    /** A message has come from a peer that passed the handshake. */
+    /** Called for each message from a peer that passed the handshake. */
     void onMessage(NodeId from, Message message);
 
-    /** A connection to the peer stands, and its handshake was accepted. */
+    /** Called when a connection is established and its handshake was accepted. */
     void onConnected(NodeId peer);
 
     /**
-     * The last connection to the peer is gone, or could not be made, or it is no peer any more, or
-     * not at the same address. What was sent and not answered may be lost.
+     * Called when the last connection to the peer closes or cannot be established, or the peer is
+     * removed or changes its address. Requests without a reply may be lost.
      */
     void onDisconnected(NodeId peer);
 
     /**
-     * A peer rejects this node as a former member: one that has left the cluster or was removed,
-     * and whose name is never given again. It comes after each attempt to connect that ends so, and
-     * is what one peer says, over a connection on which nobody proves a name.
+     * Called each time that a peer rejects a connection because this node has left the cluster or
+     * was removed. A former member's id is never reused. This is only one peer's claim, and the
+     * peer's identity is not authenticated.
      *
-     * @param peer the peer that was called
-     * @param detail what it said, for an operator
+     * @param detail the peer's explanation, for the operator
      */
     void onRejectedAsFormerMember(NodeId peer, String detail);
 
     /**
-     * One who is no member, as far as this node knows, says that it belongs to the cluster, and
-     * goes by a newer ring. It is rejected; but this node may have missed, or forgotten, that it
-     * came. It is what a stranger says, and proves nothing.
+     * Called when an unknown node claims to be a member and to have a newer ring. Its connection is
+     * rejected, but this node may have missed the join, or lost its record of it. The claim is
+     * unverified.
      */
     default void onUnknownNodeWithNewerEpoch(NodeId unknownNode, Epoch epoch) {}
 }

@@ -26,15 +26,15 @@ public final class PendingCalls {
     private long sequence;
 
     /**
-     * @param latencies told of whoever is asked and answers
-     * @param shardIndex the shard's number, which stands in the ids of its requests
+     * @param latencies is notified of requests and replies
+     * @param shardIndex is embedded in request ids
      */
     PendingCalls(Environment environment, PeerLatencies latencies, int shardIndex) {
         this.environment = environment;
         this.latencies = latencies;
         this.shardIndex = shardIndex;
-        // Ids of this process must not be taken for those of its predecessor, whose replies may
-        // still be in progress.
+        // A random start keeps the ids distinct from those used before a restart, whose replies may
+        // still be in flight.
         this.sequence = environment.random().nextLong() >>> (Message.SHARD_BITS + 2);
     }
 
@@ -47,7 +47,7 @@ public final class PendingCalls {
 
         void onReply(NodeId from, R reply);
 
-        /** What hears of the steps that the other node has taken. */
+        /** The tracer that receives the peer's trace steps. */
         default Tracer tracer() {
             return Tracer.NONE;
         }
@@ -58,10 +58,10 @@ public final class PendingCalls {
         }
 
         /**
-         * No answer will come. Whether the request was carried out is unknown.
+         * No valid reply will arrive. Whether the request was executed is unknown.
          *
-         * @param state {@code UNREACHABLE} where the connection broke, {@code FAILED} where the
-         *     answer is none to the request
+         * @param state {@code UNREACHABLE} if the connection broke, {@code FAILED} if the reply has
+         *     the wrong type
          */
         void onFailed(NodeId to, ReplicaState state);
     }
@@ -84,7 +84,7 @@ public final class PendingCalls {
         }
     }
 
-    /** Puts a request and returns its id. */
+    /** Sends a request and returns its id. */
     <R extends PeerReply> long send(
             NodeId to,
             LongFunction<? extends PeerRequest<R>> requestFactory,
@@ -107,14 +107,14 @@ public final class PendingCalls {
         return id;
     }
 
-    /** Does not wait for the answer any more. */
+    /** Stops waiting for the reply. */
     void abandon(long id) {
         callsById.remove(id);
     }
 
     /**
-     * Hands the reply to its asker; false if nobody waits for it, or it comes from somebody else
-     * than was asked.
+     * Passes the reply to its handler. Returns false if the request is not pending, or was sent to
+     * a different node.
      */
     public boolean onReply(NodeId from, PeerReply reply) {
         long now = environment.nanos();

@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecentReplies {
 
-    /** The number of no request. */
     static final long NOT_FOUND = 0;
 
     private static final int INITIAL_CAPACITY = 16;
@@ -26,8 +25,8 @@ final class RecentReplies {
     private long nextSequence = oldestSequence;
 
     /**
-     * The ring buffer. Requests whose ids have the same hash form a chain from newest to oldest.
-     * Nothing is ever unlinked, because a search stops at the first evicted number.
+     * Requests whose ids have the same hash form a chain from newest to oldest. Nothing is ever
+     * unlinked, because a search stops at the first evicted sequence number.
      */
     private static final class RingBuffer {
         private static final long GOLDEN_RATIO = 0x9E3779B97F4A7C15L;
@@ -72,7 +71,7 @@ final class RecentReplies {
         }
     }
 
-    /** The request's number, or {@link #NOT_FOUND}. */
+    /** Returns the request's sequence number, or {@link #NOT_FOUND}. */
     long find(NodeId from, long id) {
         long sequence = buffer.newestByHash[buffer.hash(id)];
         while (sequence >= oldestSequence) {
@@ -85,7 +84,7 @@ final class RecentReplies {
         return NOT_FOUND;
     }
 
-    /** Takes a request that has no reply yet, and returns its number. */
+    /** Adds a request that has no reply yet, and returns its sequence number. */
     long add(NodeId from, long id, long nanos) {
         if (size() == buffer.capacity) {
             grow();
@@ -108,7 +107,7 @@ final class RecentReplies {
         }
     }
 
-    /** Keeps a request's reply, unless the request was forgotten meanwhile. */
+    /** Stores a request's reply, unless the request has been evicted. */
     void storeReply(long sequence, PeerReply reply) {
         if (sequence >= oldestSequence) {
             encoded.clear();
@@ -117,7 +116,7 @@ final class RecentReplies {
         }
     }
 
-    /** The reply to a request that was just found, or null where it is still to come. */
+    /** Returns the reply to a cached request, or null if it is still running. */
     @Nullable PeerReply reply(long sequence) {
         byte[] bytes = buffer.replies[buffer.slot(sequence)];
         if (bytes == null) {
@@ -128,7 +127,7 @@ final class RecentReplies {
                     ((MessageCodec.KnownMessage) MessageCodec.decode(bytes, 0, bytes.length))
                             .message();
         } catch (MalformedException e) {
-            throw new IllegalStateException("bytes that this shard wrote itself", e);
+            throw new IllegalStateException("a cached reply cannot be decoded", e);
         }
     }
 
@@ -136,7 +135,7 @@ final class RecentReplies {
         return (int) (nextSequence - oldestSequence);
     }
 
-    /** When the oldest request came, if there is any. */
+    /** The arrival time of the oldest request. The cache must not be empty. */
     long oldestArrivalNanos() {
         return buffer.arrivalNanos[buffer.slot(oldestSequence)];
     }

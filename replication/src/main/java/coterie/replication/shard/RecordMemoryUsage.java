@@ -10,7 +10,10 @@ import java.util.List;
  */
 public final class RecordMemoryUsage {
 
-    /** Smaller ones are bounded by the number of requests, and change no count that others read. */
+    /**
+     * Smaller records are not counted. The request limit already bounds their total, and skipping
+     * them avoids writes to a counter that other threads read.
+     */
     static final long MIN_COUNTED_BYTES = 8 << 10;
 
     private final List<RecordMemoryUsage> allShards;
@@ -22,7 +25,7 @@ public final class RecordMemoryUsage {
         this.maxBytes = maxBytes;
     }
 
-    /** One for each of so many shards, which share the bound. */
+    /** Creates one counter per shard, with a shared limit. */
     public static List<RecordMemoryUsage> ofShards(int shardCount, long maxBytes) {
         List<RecordMemoryUsage> allShards = new ArrayList<>(shardCount);
         while (allShards.size() < shardCount) {
@@ -31,13 +34,13 @@ public final class RecordMemoryUsage {
         return List.copyOf(allShards);
     }
 
-    /** Counts more of them, or fewer; in its own shard alone. */
+    /** Must be called only on the owning shard. The delta may be negative. */
     void add(long deltaBytes) {
         long before = shardBytes;
         shardBytes = before + deltaBytes;
     }
 
-    /** The bound, divided among the shards. */
+    /** The limit, divided among the shards. */
     long maxBytesPerShard() {
         return maxBytes / allShards.size();
     }
@@ -50,12 +53,15 @@ public final class RecordMemoryUsage {
         return sum;
     }
 
-    /** Whether requests are to be shed until some have ended. */
+    /** Whether new requests must be shed. */
     public boolean isLimitReached() {
         return totalBytes() >= maxBytes;
     }
 
-    /** Those who have their answer get half, so that a slow replica sheds no request. */
+    /**
+     * Whether an operation may wait for late replies after its response. That is allowed only up to
+     * half the limit, so that a slow replica does not cause requests to be shed.
+     */
     boolean allowsAwaitingLateReplies() {
         return totalBytes() <= maxBytes / 2;
     }

@@ -15,14 +15,14 @@ public record RepairSettings(boolean enabled, long intervalMillis, long tombston
             new RepairSettings(true, 10 * 60_000L, 4 * 3_600_000L);
 
     /**
-     * @throws IllegalArgumentException where a time is below 1 ms
+     * @throws IllegalArgumentException if a duration is below 1 ms
      */
     public RepairSettings {
         if (intervalMillis < 1 || tombstoneMinAgeMillis < 1) {
             throw new IllegalArgumentException(
-                    "a round every "
+                    "repair interval "
                             + intervalMillis
-                            + " ms, tombstones for "
+                            + " ms, minimum tombstone age "
                             + tombstoneMinAgeMillis
                             + " ms: both must be at least 1");
         }

@@ -24,12 +24,17 @@ public final class ReplicaPlacement {
         this.rings = rings;
     }
 
-    /** All that may hold copies by the ring of reads, in the order of its preference list. */
+    /**
+     * Returns the replicas in the ring that serves reads, in preference order, up to the maximum N.
+     */
     public List<NodeId> readReplicas(PartitionId partition) {
         return rings.readPreferenceList(partition, StoredRecord.MAX_REPLICA_COUNT).primaries();
     }
 
-    /** All that may hold copies by the other ring of writes; none where there is no other. */
+    /**
+     * Returns the replicas in the second ring that receives writes during a ring change, or an
+     * empty list if there is no such ring.
+     */
     public List<NodeId> extraWriteReplicas(PartitionId partition) {
         Ring extraWriteRing = rings.topology().extraWriteRing();
         return extraWriteRing == null
@@ -39,17 +44,17 @@ public final class ReplicaPlacement {
                         .primaries();
     }
 
-    /** Whether the node may hold copies by any ring in force. */
+    /** Whether the node is a replica in any active ring, for any N. */
     public boolean isReplica(PartitionId partition, NodeId node) {
         return readReplicas(partition).contains(node)
                 || extraWriteReplicas(partition).contains(node);
     }
 
     /**
-     * Whether a record of so many copies is to be brought to the node if it was kept for it: the
-     * node is read from, or will be. In the second half of a change a node that loses the partition
-     * gets nothing any more but writes; and one that comes to stand further back in the list holds
-     * no records of few copies any more, though it may hold others.
+     * Whether a hinted or handed-over record with this N should be delivered to the node, because
+     * the node serves reads of it or is about to. After reads have switched to the new ring, a node
+     * that loses the partition receives only client writes. A node that moves down the preference
+     * list loses only the records with a small N.
      */
     public boolean shouldReceive(PartitionId partition, NodeId node, int replicaCount) {
         return isAmongFirst(readReplicas(partition), node, replicaCount)
@@ -57,7 +62,7 @@ public final class ReplicaPlacement {
                         && isAmongFirst(extraWriteReplicas(partition), node, replicaCount));
     }
 
-    /** Whether the node holds records of so many copies by any ring in force. */
+    /** Whether the node is a replica in any active ring, for records with this N. */
     public boolean isReplica(PartitionId partition, NodeId node, int replicaCount) {
         return isAmongFirst(readReplicas(partition), node, replicaCount)
                 || isAmongFirst(extraWriteReplicas(partition), node, replicaCount);
@@ -69,22 +74,21 @@ public final class ReplicaPlacement {
     }
 
     /**
-     * Whether all that may hold something of a partition are its replicas of now. While a change is
-     * in progress, and until whoever lost a partition has dropped it, somebody else may hold what
-     * no replica has.
+     * Whether only current replicas can hold a partition's records. During a ring change, and until
+     * former replicas have dropped their data, another node may hold a record that no replica has.
      */
     public boolean isRebalanceComplete() {
         return !rings.topology().isChanging()
                 && rings.metadata().membership().pendingDrops().isEmpty();
     }
 
-    /** Whether a change has begun, in which new replicas are to be made. */
+    /** Whether a ring change is in its first step and has not been cancelled. */
     public boolean isBuildingNewReplicas() {
         PendingRingChange change = rings.metadata().membership().pendingChange();
         return change != null && change.step() == Step.BEGIN && !change.isCancelled();
     }
 
-    /** Whether this node hands over what it holds, since it goes with the change in progress. */
+    /** Whether this node is leaving in the current ring change, and must hand over its data now. */
     public boolean isHandingOver() {
         PendingRingChange change = rings.metadata().membership().pendingChange();
         return change != null
@@ -94,9 +98,9 @@ public final class ReplicaPlacement {
     }
 
     /**
-     * The least numbers of copies of the records that this node and a peer may compare: one for
-     * each pair of places that they have, since while the cluster passes from one ring to another a
-     * new replica is compared with an old one.
+     * Returns the minimum values of N that select the records which this node and the peer may
+     * compare. There is one for each combination of their positions in the active rings, because
+     * during a ring change a new replica is compared with an old one.
      */
     public SortedSet<Integer> sharedMinReplicaCounts(PartitionId partition, NodeId peer) {
         SortedSet<Integer> replicaCounts = new TreeSet<>();

@@ -42,9 +42,9 @@ public abstract class ReplicationOperation<T> extends Operation<T>
     }
 
     /**
-     * A node has answered, or will not. Not called any more once the operation has ended.
+     * Called when a node has acknowledged or failed, unless the operation has ended.
      *
-     * @param state {@link ReplicaState#OK} where the node holds the siblings durably
+     * @param state {@link ReplicaState#OK} if the node has stored the record durably
      */
     protected abstract void onReplicaResult(NodeId node, ReplicaState state);
 
@@ -52,7 +52,10 @@ public abstract class ReplicationOperation<T> extends Operation<T>
         return key;
     }
 
-    /** Sends the record to a replica, or stores them here; as a hint where it stands in for one. */
+    /**
+     * Sends the record to the target, or stores it if the target is this node. A fallback stores it
+     * as a hint.
+     */
     protected final void replicate(Target to, ReplicatedRecord record) {
         tracer().recordRequest(to, "store");
         if (to.node().equals(shard().self())) {
@@ -62,7 +65,10 @@ public abstract class ReplicationOperation<T> extends Operation<T>
         }
     }
 
-    /** Sends a delta of the record to another primary, and the record if that does not suffice. */
+    /**
+     * Sends a delta to another primary, and then the full record if the primary cannot apply the
+     * delta.
+     */
     protected final void replicate(Target to, ReplicatedRecord record, SiblingsDelta delta) {
         tracer().recordRequest(to, "store");
         call(
@@ -125,7 +131,10 @@ public abstract class ReplicationOperation<T> extends Operation<T>
         onReplicaResult(from, ReplicaState.OK);
     }
 
-    /** Where it was rejected for a ring that is still to come, {@link #ringChanged} sees to it. */
+    /**
+     * A rejection by a peer with a newer ring is not a failure: {@link #onRingChanged} follows once
+     * that ring is fetched.
+     */
     @Override
     public final void onRejected(NodeId from, PeerReply.Refused rejection) {
         if (!shard().fetchRingIfNewer(from, rejection)) {

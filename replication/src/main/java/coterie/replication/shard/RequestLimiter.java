@@ -29,7 +29,10 @@ public final class RequestLimiter {
         this.recordMemory = recordMemory;
     }
 
-    /** Takes a request, of which {@link #releaseOnCompletion} is to hear the end; or sheds it. */
+    /**
+     * Admits a request, or fails it as overloaded and returns false. The listener of an admitted
+     * request must be wrapped with {@link #releaseOnCompletion}.
+     */
     public boolean admitOrReject(Consumer<? super Failure.Overloaded> listener) {
         if (requestsInFlight < settings.maxRequestsInFlight() && !recordMemory.isLimitReached()) {
             requestsInFlight++;
@@ -40,7 +43,10 @@ public final class RequestLimiter {
         return false;
     }
 
-    /** Who hears how a request ends that was taken. */
+    /**
+     * Wraps an admitted request's listener, so that completion frees the request's capacity and
+     * records its latency.
+     */
     public <T> Consumer<T> releaseOnCompletion(Consumer<T> listener) {
         long startNanos = dependencies.environment().nanos();
         return outcome -> {
@@ -51,7 +57,7 @@ public final class RequestLimiter {
         };
     }
 
-    /** Which part of the requests that there is room for is in flight, of 255. */
+    /** The requests in flight relative to the limit, scaled to 0 to 255. */
     public int load() {
         return (int) (255L * requestsInFlight / settings.maxRequestsInFlight());
     }

@@ -22,10 +22,10 @@ public final class Rings {
     }
 
     /**
-     * Goes by this from now on.
+     * Replaces the metadata.
      *
-     * @param next no older than what it went by
-     * @return whether it is another epoch's
+     * @param next must not be older than the current metadata
+     * @return whether the epoch changed
      */
     public boolean adopt(ClusterMetadata next) {
         boolean isNewEpoch = !next.membership().epoch().equals(epoch());
@@ -48,12 +48,12 @@ public final class Rings {
         return topology.epoch();
     }
 
-    /** The ring of reads. */
+    /** The ring that serves reads. */
     public Ring readRing() {
         return topology.readRing();
     }
 
-    /** What holds for the bucket's requests that do not say otherwise. */
+    /** Returns the bucket's properties, which are the defaults for its requests. */
     public BucketProperties bucketProperties(String name) {
         return metadata.bucket(name);
     }
@@ -62,17 +62,22 @@ public final class Rings {
         return readRing().partitioner().of(key);
     }
 
-    /** The key's preference list, split after the first n; a smaller cluster has a shorter one. */
+    /**
+     * Returns the key's preference list in the read ring, with n primaries, or fewer in a smaller
+     * cluster.
+     */
     public PreferenceList readPreferenceList(Key key, int n) {
         return readPreferenceList(partitionOf(key), n);
     }
 
-    /** The same of a partition. */
+    /** Returns the partition's preference list in the read ring. */
     public PreferenceList readPreferenceList(PartitionId partition, int n) {
         return readRing().preferenceList(partition, n);
     }
 
-    /** The preference lists in each of which a write of the key needs its quorum. */
+    /**
+     * Returns the key's preference list in each active ring. A write needs a quorum in all of them.
+     */
     public List<PreferenceList> writePreferenceLists(Key key, int n) {
         return topology.writePreferenceLists(partitionOf(key), n);
     }

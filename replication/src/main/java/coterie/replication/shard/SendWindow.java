@@ -6,7 +6,10 @@ package coterie.replication.shard;
  */
 public final class SendWindow {
 
-    /** An eighth of the least backlog. The last record may go beyond it, so that any size moves. */
+    /**
+     * An eighth of the smallest send backlog limit. The last record may exceed it, so that a record
+     * of any size can be sent.
+     */
     public static final long MAX_BYTES = 4 << 20;
 
     private final int maxRecords;
@@ -25,7 +28,7 @@ public final class SendWindow {
         return recordsInFlight == 0;
     }
 
-    /** Counts a record until it is removed with the same bytes. */
+    /** Counts a record until {@link #release} is called with the same size. */
     public void acquire(long recordBytes) {
         recordsInFlight++;
         bytesInFlight += recordBytes;

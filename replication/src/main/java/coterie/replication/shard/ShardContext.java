@@ -16,14 +16,14 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * The services that all roles of a shard share: clock, network, storage, the active rings,
+ * The services that all components of a shard share: clock, network, storage, the active rings,
  * reachability and the background budget.
  *
- * <p>It depends on none of the roles. Used only on the shard's mailbox.
+ * <p>It depends on none of those components. Used only on the shard's mailbox.
  */
 public final class ShardContext {
 
-    /** How often a cluster's first requests look whether the copies are agreed on. */
+    /** The polling interval of {@link #awaitStrongReplicaCount}. */
     private static final long METADATA_POLL_NANOS = 10_000_000L;
 
     private static final long SHARD_MEMORY_FOR_FULL_CACHES_BYTES = 128L << 20;
@@ -45,9 +45,7 @@ public final class ShardContext {
     private final Set<NodeId> disconnected = new TreeSet<>();
 
     /**
-     * @param rings those that the shard's requests go by
-     * @param budget the shard's own
-     * @param shardIndex the shard's, which stands in the ids of its requests
+     * @param shardIndex is embedded in the ids of the shard's requests
      */
     public ShardContext(
             NodePort node,
@@ -120,22 +118,20 @@ public final class ShardContext {
         return dependencies.engine();
     }
 
-    /** The rings that requests go by, and what else was agreed on with them. */
+    /** The active rings and the rest of the cluster metadata. */
     public Rings rings() {
         return rings;
     }
 
-    /** The number of these rings. */
     public Epoch epoch() {
         return rings.epoch();
     }
 
-    /** Who holds copies, and who is to. */
     public ReplicaPlacement placement() {
         return placement;
     }
 
-    /** The requests to other nodes that are not answered yet. */
+    /** The requests to other nodes that await a reply. */
     public PendingCalls pendingCalls() {
         return pendingCalls;
     }
@@ -144,12 +140,10 @@ public final class ShardContext {
         return latencies;
     }
 
-    /** The operations that have not ended. */
     public ActiveOperations activeOperations() {
         return activeOperations;
     }
 
-    /** The clients' requests that are not answered yet. */
     public RequestLimiter requestLimiter() {
         return requestLimiter;
     }
@@ -167,12 +161,11 @@ public final class ShardContext {
         environment().send(to, reply);
     }
 
-    /** A connection to the peer stands. */
     public void onConnected(NodeId peer) {
         disconnected.remove(peer);
     }
 
-    /** The last connection to the peer is gone, and with it whatever it was asked. */
+    /** Fails all pending requests to the peer, after its last connection has closed. */
     public void onDisconnected(NodeId peer) {
         disconnected.add(peer);
         pendingCalls.onDisconnected(peer);
@@ -187,30 +180,34 @@ public final class ShardContext {
         return canSendTo(peer) && node.isReachable(peer);
     }
 
-    /** Whether the node is reachable and has responded recently. */
+    /** Whether the peer is reachable and its replies are not overdue. */
     public boolean isResponsive(NodeId peer) {
         return isReachable(peer) && !latencies.isUnresponsive(peer, environment().nanos());
     }
 
-    /** The nodes in the order in which a request asks them. */
+    /**
+     * Returns the nodes in the order in which to contact them: this node, then the fastest
+     * reachable peers.
+     */
     public List<NodeId> rankByLatency(List<NodeId> nodes) {
         return latencies.rankByLatency(nodes, self(), node::isReachable, environment().nanos());
     }
 
-    /** Whether objects are kept for primaries that cannot be reached. */
     public boolean areHintsEnabled() {
         return settings.hints().enabled();
     }
 
-    /** Whether this node may answer strict requests now. */
+    /** Whether the ring lease allows this node to serve strict requests now. */
     public boolean mayServeStrict() {
         return node.mayServeStrict(environment().nanos());
     }
 
     /**
-     * Lets a request begin once the copies of strong keys are agreed on. Before that a strong
-     * request could take a minority for a majority, and a session could miss a change of n, which
-     * is only remembered from then on.
+     * Delays a request until the metadata sets the replica count of strong keys. Before that, a
+     * strong request could mistake a minority for a majority, and a session could miss a change of
+     * N, because earlier values of N are recorded only from then on.
+     *
+     * @param onReady receives the remaining timeout in nanoseconds
      */
     public void awaitStrongReplicaCount(
             long timeoutNanos, Consumer<? super Failure> onFailure, LongConsumer onReady) {
@@ -234,7 +231,7 @@ public final class ShardContext {
         }
     }
 
-    /** Whether the node knows by now if its directory was rolled back. */
+    /** See {@link NodePort#isRollbackCheckDone}. */
     public boolean isRollbackCheckDone() {
         return node.isRollbackCheckDone();
     }
@@ -244,33 +241,33 @@ public final class ShardContext {
         return node.isRollbackCheckConfirmed();
     }
 
-    /** Has all shards of this node know the age of its oldest hint. */
+    /** See {@link NodePort#publishOldestHintAge}. */
     public void publishOldestHintAge() {
         node.publishOldestHintAge();
     }
 
     /**
-     * Has a transaction's step carried out by the shard of its key; the listener is called in this
-     * one.
+     * Executes a transaction step on the shard that owns its key. The listener is called on this
+     * shard.
      */
     public void executeTransactionStep(StrongRequest request, Consumer<StrongOutcome> listener) {
         node.executeTransactionStep(
                 request, outcome -> dependencies.mailbox().post(() -> listener.accept(outcome)));
     }
 
-    /** Has the node look for the id of its disk again. */
+    /** See {@link NodePort#reloadDiskId}. */
     public void reloadDiskId() {
         node.reloadDiskId();
     }
 
-    /** Has the node ask the member, which goes by a newer ring, for what is agreed on. */
+    /** Fetches the cluster metadata from a member that has a newer ring. */
     public void fetchRing(NodeId from) {
         node.fetchRing(from);
     }
 
     /**
-     * Whether a node has rejected a request since it goes by a ring that is still to come here. The
-     * ring is fetched then, and {@link Operation#onRingChanged} follows.
+     * If the peer rejected a request because it has a newer ring, starts fetching that ring and
+     * returns true. {@link Operation#onRingChanged} is called when the ring arrives.
      */
     public boolean fetchRingIfNewer(NodeId from, PeerReply.Refused rejection) {
         boolean peerHasNewerRing =

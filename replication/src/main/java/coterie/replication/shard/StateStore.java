@@ -8,12 +8,11 @@ package coterie.replication.shard;
 public interface StateStore {
 
     /**
-     * Puts the state in the place of the one saved before; a crash leaves the one or the other.
-     * There is no further call before the task has run.
+     * Atomically replaces the saved state. Must not be called again until {@code onDurable} has
+     * run.
      *
-     * @param state all of it
-     * @param onDurable run on the mailbox once the state is durable, and never if it cannot be made
-     *     so
+     * @param state the complete state
+     * @param onDurable runs on the mailbox once the state is durable, and never if saving fails
      */
     void save(byte[] state, Runnable onDurable);
 }

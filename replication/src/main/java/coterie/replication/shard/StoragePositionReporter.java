@@ -7,8 +7,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Reports the node's storage position before a shard acknowledges anything, so that a later
- * rollback of its data directory can be detected. A member gets at most one report for each commit.
+ * Reports the node's storage position (its number of durable commits) to a peer before a shard
+ * acknowledges anything, so that a later rollback of its data directory can be detected. A member
+ * gets at most one report for each commit.
  */
 final class StoragePositionReporter {
 
@@ -22,7 +23,7 @@ final class StoragePositionReporter {
         this.dependencies = dependencies;
     }
 
-    /** A reply to the member follows, and shares its packet with the report. */
+    /** Sends a report if one is due. The reply that follows shares a packet with it. */
     void beforeReplyTo(NodeId member) {
         long position = dependencies.engine().lastCommitNumber();
         if (position > lastReportedByMember.getOrDefault(member, 0L)) {
@@ -36,7 +37,10 @@ final class StoragePositionReporter {
         }
     }
 
-    /** A coordinator's own write counts for the quorum, although it sends no reply to a member. */
+    /**
+     * Reports to any reachable member, because a coordinator's local write counts towards the
+     * quorum without a reply to a peer.
+     */
     void beforeResponseToClient() {
         if (dependencies.engine().lastCommitNumber() > lastReported) {
             RollbackWitnesses witnesses = node.rollbackWitnesses();

@@ -24,17 +24,20 @@ public interface Tracer {
 
     default void recordReply(NodeId node, ReplicaState state) {}
 
-    /** Something was done about the node that has no answer, such as a hint. */
+    /** Records a step that expects no reply, such as storing a hint for the node. */
     default void recordAction(NodeId node, String action) {}
 
-    /** The node that was handed the request has taken these steps. */
+    /** Records the steps of the node to which the request was forwarded. */
     default void recordRemoteSteps(NodeId node, List<RequestTrace.Step> steps) {}
 
     static Tracer of(ShardContext shard, @Nullable RequestTrace trace) {
         return trace == null ? NONE : new ActiveTracer(shard, trace, new TreeMap<>());
     }
 
-    /** Has a forwarded request's trace sent back ahead of its outcome. */
+    /**
+     * Wraps a forwarded request's listener, so that the trace is sent to the forwarding node before
+     * the outcome.
+     */
     static <T> Consumer<T> withTraceReply(
             ShardContext shard,
             @Nullable RequestTrace trace,

@@ -35,13 +35,21 @@ final class AcceptorPoll extends Operation<Void>
 
         void onReply(NodeId from, AcceptorReply reply);
 
-        /** Precedes {@link #onReply} if the replica has held the version for some time. */
+        /**
+         * Called before {@link #onReply} if the replica reports for how long it has held the
+         * version.
+         */
         default void onVersionAge(Version version, long nanos) {}
 
-        /** Some that were asked are late, or all have answered: it may ask others now. */
+        /**
+         * Called when a reply is slow, or all replies have arrived. The listener may query more
+         * replicas.
+         */
         default void onMoreRepliesNeeded() {}
 
-        /** No more answers are waited for. */
+        /**
+         * Called when all replies have arrived, the timeout has expired, or the epoch has changed.
+         */
         void onFinished();
     }
 
@@ -52,10 +60,6 @@ final class AcceptorPoll extends Operation<Void>
     private final Map<NodeId, ReplicaState> replicaStates = new TreeMap<>();
     private int pendingReplies;
 
-    /**
-     * @param localReplica this node's own replica
-     * @param timeoutNanos how long they are waited for
-     */
     AcceptorPoll(
             ShardContext shard,
             StrongReplica localReplica,
@@ -70,7 +74,7 @@ final class AcceptorPoll extends Operation<Void>
         this.listener = listener;
     }
 
-    /** Asks all replicas of a key, and tells what those have said that answer in time. */
+    /** Queries all replicas of a key, and passes on the replies that arrive before the timeout. */
     static void queryAll(
             ShardContext shard,
             StrongReplica localReplica,
@@ -100,12 +104,15 @@ final class AcceptorPoll extends Operation<Void>
                 .sendTo(StrongPlacement.acceptorSet(shard, key).members(), _ -> query);
     }
 
-    /** What became of each request. */
+    /** A live view of the state of each queried replica. */
     Map<NodeId, ReplicaState> replicaStates() {
         return replicaStates;
     }
 
-    /** Puts its request to each of these, none of which was asked before. */
+    /**
+     * Sends a request to each of the replicas. None of them may have been queried by this poll
+     * before.
+     */
     void sendTo(List<NodeId> replicas, Function<NodeId, AcceptorRequest> requests) {
         if (replicaStates.isEmpty()) {
             armDeadline();
@@ -134,7 +141,7 @@ final class AcceptorPoll extends Operation<Void>
         };
     }
 
-    /** Lets the listener ask others after so long, unless the poll is over by then. */
+    /** Lets the listener query more replicas after the delay, unless the poll has ended by then. */
     void hedgeAfter(long nanos) {
         schedule(
                 nanos,
@@ -162,7 +169,8 @@ final class AcceptorPoll extends Operation<Void>
             onFailed(from, ReplicaState.FAILED);
         } else if (reply.result() instanceof AcceptorReply.CurrentState stateReply
                 && !tryReserveMemory(stateReply.state().valueBytes())) {
-            // Clean-ups, repairs and archiving cannot know a register's size before they read it.
+            // Memory is reserved only now, because background tasks cannot know a register's size
+            // before they read it.
             onFailed(from, ReplicaState.OVERLOADED);
         } else if (!hasEnded()) {
             replicaStates.put(from, stateOf(reply.result()));
@@ -212,19 +220,22 @@ final class AcceptorPoll extends Operation<Void>
         }
     }
 
-    /** The remaining replicas may still vote, unless the node needs the memory of the value. */
+    /**
+     * Ends the poll early if memory is low, which frees the value that it holds. Otherwise the poll
+     * keeps waiting for the remaining replicas.
+     */
     void stopIfMemoryIsLow() {
         if (!hasMemoryToAwaitLateReplies()) {
             endWithoutResult();
         }
     }
 
-    /** Nobody needs more answers. */
+    /** Ends the poll without notifying the listener. */
     void stop() {
         endWithoutResult();
     }
 
-    /** Answers of two epochs make no quorum together. */
+    /** Replies from different epochs must not be combined into a quorum. */
     @Override
     protected void onRingChanged() {
         if (!epoch.equals(shard().epoch())) {

@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  * although the ballot is chosen afterwards.
  */
 final class BallotBarrier implements AcceptorPoll.Listener {
-    /** The time that the ballot's own proposer gets, before a round replaces the ballot. */
+    /**
+     * How long the ballot's proposer gets to finish before this node starts a round with a higher
+     * ballot.
+     */
     private static final long GRACE_NANOS = 1_000_000_000L;
 
     private static final long POLL_TIMEOUT_NANOS = 500_000_000L;

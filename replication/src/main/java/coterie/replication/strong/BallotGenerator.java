@@ -14,7 +14,7 @@ final class BallotGenerator {
     private Ballot highestRejectionBound = Ballot.NONE;
 
     /**
-     * @param random from which the life is drawn, once there is need for it
+     * @param random generates the run id on first use
      */
     BallotGenerator(RandomGenerator random) {
         this.random = random;
@@ -31,7 +31,7 @@ final class BallotGenerator {
         return new Ballot(epoch, ++round, runId());
     }
 
-    /** Somebody has promised this: what comes next is to be above. */
+    /** Records a ballot that a replica has promised, so that later ballots have a higher round. */
     void observe(Ballot ballot) {
         round = Math.max(round, ballot.round());
         if (ballot.runId() == 0 && ballot.isAbove(highestRejectionBound)) {
@@ -39,7 +39,10 @@ final class BallotGenerator {
         }
     }
 
-    /** Whether a replica, such as a restarted one, has refused a whole range that includes it. */
+    /**
+     * Whether the ballot is below a bound that a replica has reported. A restarted replica, for
+     * example, rejects all ballots below such a bound.
+     */
     boolean isOutdated(Ballot ballot) {
         return highestRejectionBound.isAbove(ballot);
     }

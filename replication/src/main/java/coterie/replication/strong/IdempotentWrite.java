@@ -19,13 +19,14 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 
 /**
- * Executes a write that has a request id. If the register has archived receipts, it first looks for
- * its own receipt there. It is then proposed on the condition that no more receipts were archived
- * since it read the register.
+ * Executes a write that has a request id at most once. The result of each such write is stored as a
+ * receipt. If some of the register's receipts have been archived, the archive is searched for this
+ * id first. The write is then proposed on the condition that no more receipts were archived in the
+ * meantime.
  */
 final class IdempotentWrite {
 
-    /** How long it waits where the register has no room for its receipt. */
+    /** The pause before a retry when the register cannot hold another receipt. */
     private static final long PAUSE_NANOS = 5_000_000L;
 
     private final ShardContext shard;

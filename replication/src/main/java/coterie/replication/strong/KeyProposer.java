@@ -32,7 +32,10 @@ final class KeyProposer implements Proposer.Port {
 
     private static final Backoff RETRY_BACKOFF = new Backoff(2_000_000L, 256_000_000L);
 
-    /** A phase may take this share of a request's time before the round begins again. */
+    /**
+     * A round is restarted if one phase takes longer than the request's timeout divided by this
+     * number.
+     */
     private static final int PHASE_TIMEOUT_DIVISOR = 3;
 
     private final ShardContext shard;
@@ -49,13 +52,19 @@ final class KeyProposer implements Proposer.Port {
     /** Retains a key's proposer while it has work. */
     interface Owner {
 
-        /** The key's last round had too few replicas, or a later one had enough. */
+        /**
+         * Called with true when a round misses its quorum, and with false when a later round
+         * succeeds.
+         */
         void setWaitingForQuorum(Key key, boolean isWaiting);
 
-        /** What follows the key's rounds now, or null. */
+        /** The trace that currently records the key's rounds, or null. */
         @Nullable RequestTrace traceOf(Key key);
 
-        /** All proposals are answered; the next proposer of the key may go on from this. */
+        /**
+         * Called when all proposals have completed. The key's next proposer may resume from {@code
+         * chosen}.
+         */
         void onIdle(Key key, Proposer.@Nullable ChosenState chosen);
     }
 
@@ -64,9 +73,7 @@ final class KeyProposer implements Proposer.Port {
     interface Listener {
 
         /**
-         * The wish has this outcome.
-         *
-         * @param replicaStates of the replicas in the last round
+         * @param replicaStates the state of each replica in the last round
          */
         void onResult(RegisterResult outcome, Map<NodeId, ReplicaState> replicaStates);
     }
@@ -187,7 +194,8 @@ final class KeyProposer implements Proposer.Port {
             if (reply instanceof AcceptorReply.Refused(Ballot promised)) {
                 shard.recordEvent(Event.STRONG_BALLOT_REFUSED);
                 ballots.observe(promised);
-                // The others get as long again, but one that stands still is not waited for.
+                // Waits for the other replicas only as long as this reply took, so that a stalled
+                // replica cannot block the retry.
                 retryAfter(shard.environment().nanos() - sentAtNanos);
             } else if (proposer.isAwaitingReplies(request)) {
                 proposer.onReply(from, request, reply);

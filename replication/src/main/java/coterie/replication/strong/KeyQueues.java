@@ -22,10 +22,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyQueues {
 
-    /** After this long without its holder's release, a queue checks whether the holder is alive. */
+    /**
+     * If a key is not released within this time, its queue checks whether the holding transaction
+     * is alive.
+     */
     private static final long CHECK_INTERVAL_NANOS = 100_000_000L;
 
-    /** A waiter leaves the queue with this share of its time left, to report why it waited. */
+    /**
+     * A waiter leaves the queue a tenth of its timeout early, so that it can still report what
+     * blocked it.
+     */
     private static final int TIMEOUT_MARGIN_DIVISOR = 10;
 
     private final Environment environment;
@@ -49,7 +55,7 @@ final class KeyQueues {
             long deadline,
             Consumer<StrongOutcome> listener) {}
 
-    /** Proposes the request now, or after those that already wait for its key. */
+    /** Proposes the request now, or after the requests that already wait for its key. */
     void propose(StrongRequest request, Consumer<StrongOutcome> listener) {
         Queue queue = queues.get(request.key());
         boolean mayWait =
@@ -59,7 +65,9 @@ final class KeyQueues {
         if (!mayWait) {
             proposer.accept(request, listener);
             if (queue != null && request.action() instanceof StrongRequest.ResolveIntent) {
-                queue.proposeNextWaiters(); // in the same round, so that no request can overtake
+                queue
+                        .proposeNextWaiters(); // proposes the waiters in the same round, so that no
+                                               // new request overtakes them
             }
             return;
         }
@@ -113,7 +121,10 @@ final class KeyQueues {
                     new QueueEntry(waiter, environment.schedule(nanos, onTimeout)));
         }
 
-        /** One task for the whole queue waits for the holder, and aborts it if it has died. */
+        /**
+         * Queues the waiter. One task per queue waits for the holding transaction, and aborts it if
+         * its coordinator has died.
+         */
         void onBlocked(Waiter waiter, Unresolved blockedOutcome) {
             lastBlockedOutcome = blockedOutcome;
             add(waiter);
@@ -137,7 +148,7 @@ final class KeyQueues {
             }
         }
 
-        /** Proposes the waiters up to the first that will hold the key. */
+        /** Proposes the waiters in order, up to and including the first that places an intent. */
         void proposeNextWaiters() {
             if (proposalsInFlight > 0) {
                 scheduleCheck();
@@ -172,7 +183,7 @@ final class KeyQueues {
                     waiter.request().action() instanceof StrongRequest.PlaceIntent
                             && outcome instanceof StrongOutcome.Changed;
             if (!acquiresKey) {
-                // The proposer is in the middle of a step.
+                // Deferred, because the proposer is still processing the current round.
                 environment.schedule(0, this::proposeNextWaiters);
             }
             waiter.listener().accept(outcome);

@@ -9,9 +9,15 @@ interface MaintenanceListener {
     /** The key's register has changed, so the next sweep has to examine it. */
     void onRegisterChanged(PartitionId partition, Key key);
 
-    /** A replica of the key is damaged, or has not voted for what it holds. */
+    /**
+     * Called when the local register is corrupt, or holds a copied state for which this replica has
+     * not voted.
+     */
     void scheduleRepair(Key key);
 
-    /** The node turned out to take no part in the partition, perhaps since its own cell is lost. */
+    /**
+     * Called when the node finds no acceptor state for the partition, possibly because the row that
+     * stores it was lost.
+     */
     void checkPartitionRow(PartitionId partition);
 }

@@ -16,8 +16,8 @@ import java.util.TreeMap;
 final class ProposerSelector {
 
     /**
-     * How long a node comes last after it could not serve a key. Each attempt disturbs the node
-     * that can.
+     * How long a node stays last in the order after it failed to serve a key. Trying it sooner
+     * would interrupt the rounds of the proposer that took over.
      */
     private static final long AVOID_NANOS = 3_000_000_000L;
 
@@ -46,7 +46,10 @@ final class ProposerSelector {
         return candidates;
     }
 
-    /** The node was not ready for a key, for example for lack of cluster time. */
+    /**
+     * Temporarily moves a node to the end of the order because it was not ready, for example for
+     * lack of cluster time.
+     */
     void avoid(NodeId node) {
         avoidedUntilNanos.put(node, shard.environment().nanos() + AVOID_NANOS);
     }

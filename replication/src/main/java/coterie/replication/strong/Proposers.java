@@ -32,16 +32,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class Proposers implements KeyProposer.Owner {
 
-    /** How long a step may take for which no client waits. */
+    /** The timeout of a read or round for which no client waits. */
     static final long BACKGROUND_TIMEOUT_NANOS = 5_000_000_000L;
 
     /** The timeout of a background request to one replica. */
     static final long CALL_TIMEOUT_NANOS = 10_000_000_000L;
 
-    /** What the suspended proposers may weigh: enough for about 45,000 keys. */
+    /** The size limit of the cache of suspended proposers: enough for about 45,000 keys. */
     private static final int MAX_SUSPENDED_BYTES = 16 << 20;
 
-    /** About what an entry of the cache takes beside the bytes of its key and its state. */
+    /** The approximate size of a cache entry, excluding its key and state. */
     private static final int ENTRY_OVERHEAD_BYTES = 224;
 
     private final ShardContext shard;
@@ -53,7 +53,10 @@ final class Proposers implements KeyProposer.Owner {
     private final Output encodeBuffer = new Output();
     private volatile int waitingKeyCount;
 
-    /** What spares a key's next round its first phase, as bytes because they take half the room. */
+    /**
+     * The ballot and state that let a key's next round skip phase 1. They are cached encoded, which
+     * halves their size.
+     */
     private final Cache<Key, byte[]> suspended;
 
     Proposers(ShardContext shard, StrongReplica replica) {
@@ -73,7 +76,7 @@ final class Proposers implements KeyProposer.Owner {
         return ballots.nextVersion();
     }
 
-    /** Has the wish carried out in a round of this node's. */
+    /** Executes the operation in a Paxos round that this node proposes. */
     void propose(
             Key key,
             RegisterOperation operation,
@@ -83,7 +86,7 @@ final class Proposers implements KeyProposer.Owner {
                 .propose(operation, timeoutNanos, listener);
     }
 
-    /** Answers a proposal without a round where that can be; see {@link StrongRead}. */
+    /** Completes a proposal without a Paxos round if possible; see {@link StrongRead}. */
     void tryQuorumRead(
             Key key,
             Proposal proposal,
@@ -104,8 +107,8 @@ final class Proposers implements KeyProposer.Owner {
     }
 
     /**
-     * Has the request's trace follow its key's rounds until the answer. Requests share rounds, and
-     * the first has them.
+     * Records the key's rounds in the request's trace until the returned listener is called.
+     * Concurrent requests share rounds, and only the first trace records them.
      */
     Consumer<StrongOutcome> attachTrace(StrongRequest request, Consumer<StrongOutcome> listener) {
         RequestTrace trace = request.trace();
@@ -124,15 +127,19 @@ final class Proposers implements KeyProposer.Owner {
     }
 
     /**
-     * Another node proposes for the key, so the cached ballot is void. Later ballots exceed that
-     * node's, and so also the floor that a purge of its tombstone leaves for the whole partition.
+     * Invalidates the cached ballot, because another node is proposing for the key. Also makes
+     * later ballots exceed that node's ballot, so that replicas still accept them if the key is
+     * deleted and purged.
      */
     void onCompetingAccept(Key key, AcceptorRequest.Accept accept) {
         suspended.invalidate(key);
         ballots.observe(accept.nextBallot());
     }
 
-    /** The cached ballot is used once: the key is busy until {@link #onIdle} replaces the entry. */
+    /**
+     * Resumes from the cached ballot, if any. It is used only once, because the key stays active
+     * until {@link #onIdle} replaces the entry.
+     */
     private KeyProposer createProposer(Key key) {
         KeyProposer proposer = new KeyProposer(shard, replica, ballots, key, this);
         byte[] chosen = suspended.getIfPresent(key);
@@ -144,7 +151,7 @@ final class Proposers implements KeyProposer.Owner {
                     proposer.resume(new Proposer.ChosenState(next, RegisterCodec.decodeState(in)));
                 }
             } catch (MalformedException e) {
-                throw new IllegalStateException("bytes that this shard wrote itself", e);
+                throw new IllegalStateException("cannot decode the cached proposer state", e);
             }
         }
         return proposer;
@@ -161,7 +168,9 @@ final class Proposers implements KeyProposer.Owner {
         }
     }
 
-    /** Writes over the key's entry if it can, since a new one is more work for the collector. */
+    /**
+     * Overwrites the cache entry in place if its size is unchanged, to reduce garbage collection.
+     */
     private void suspend(Key key, Proposer.ChosenState chosen) {
         encodeBuffer.clear();
         RegisterCodec.encode(encodeBuffer, chosen.nextBallot());
@@ -181,7 +190,9 @@ final class Proposers implements KeyProposer.Owner {
         }
     }
 
-    /** How many keys have a request whose last round had too few replicas; from any thread. */
+    /**
+     * The number of keys with a pending request whose last round missed its quorum. Thread-safe.
+     */
     int waitingKeyCount() {
         return waitingKeyCount;
     }

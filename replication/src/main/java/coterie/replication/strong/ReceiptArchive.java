@@ -18,12 +18,12 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * Stores the receipts that no longer fit in their registers, each in a register of its own. Such a
- * register has no value, so it is purged as a tombstone once it is old enough.
+ * Archives receipts, the stored results of writes with a request id, that no longer fit in their
+ * key's register. Each receipt gets a register of its own. That register has no value, so it is
+ * purged like a tombstone once it is old enough.
  */
 final class ReceiptArchive {
 
-    /** The receipts of so many keys are on their way here at once. */
     private static final int MAX_CONCURRENT_KEYS = 16;
 
     private static final String BUCKET = Key.INTERNAL_BUCKET_PREFIX + "receipts";
@@ -37,7 +37,10 @@ final class ReceiptArchive {
         this.proposers = proposers;
     }
 
-    /** Where a receipt is archived: in its key's partition, so that the same replicas hold both. */
+    /**
+     * The key under which a receipt is archived. It is in the original key's partition, so that the
+     * same replicas hold both.
+     */
     Key archiveKeyOf(Key key, RequestId id) {
         PartitionId partition = shard.rings().partitionOf(key);
         for (int salt = 0; ; salt++) {
@@ -55,7 +58,10 @@ final class ReceiptArchive {
         }
     }
 
-    /** Archives the receipts if they are due, and only then takes them out of their register. */
+    /**
+     * Archives the receipts if enough have accumulated, and only then removes them from their
+     * register.
+     */
     void archiveIfNeeded(Key key, Receipts receipts) {
         if (!receipts.shouldArchive()
                 || inProgress.size() == MAX_CONCURRENT_KEYS

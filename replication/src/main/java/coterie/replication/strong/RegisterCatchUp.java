@@ -30,12 +30,12 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings a replica up to date with the chosen registers of a partition, within one epoch. It
- * fetches from enough complete replicas of the current replica set to intersect every majority of
- * that set.
+ * Copies a partition's registers to this replica, within one epoch. The sources must be complete,
+ * which means that they have lost no Paxos votes. It fetches from enough of them to intersect every
+ * majority of the current replica set.
  *
- * <p>If too few complete replicas remain and an operator has accepted the loss, it fetches whatever
- * the others still have.
+ * <p>If too few complete replicas remain and an operator has accepted the data loss, it salvages
+ * whatever the other replicas still have.
  */
 final class RegisterCatchUp {
 
@@ -48,10 +48,13 @@ final class RegisterCatchUp {
     private final StoredAcceptors acceptors;
     private final Consumer<PartitionState> onComplete;
 
-    /** Those that have not told all yet, the next one first; a node reads itself to find damage. */
+    /**
+     * The replicas that have not been fully fetched, in query order. This node reads its own data
+     * too, to detect corruption.
+     */
     private final Deque<NodeId> sources = new ArrayDeque<>();
 
-    /** Those of them that have said that they do not know it all. */
+    /** The sources that have reported incomplete data, or have been removed from the cluster. */
     private final Set<NodeId> incompleteSources = new TreeSet<>();
 
     private final Map<NodeId, Key> resumeKeys = new TreeMap<>();
@@ -60,9 +63,9 @@ final class RegisterCatchUp {
     private boolean isSalvaging;
 
     /**
-     * @param isAlreadyComplete whether this node is so already, and learns only for the list to
-     *     come
-     * @param onComplete hears of the partition once it is whole on disk
+     * @param isAlreadyComplete whether this replica is complete already, and catches up only
+     *     because the replica set is changing
+     * @param onComplete receives the partition's state once it is durably marked complete
      */
     RegisterCatchUp(
             ShardContext shard,
@@ -81,7 +84,8 @@ final class RegisterCatchUp {
             if (shard.rings().metadata().strong().disks().containsKey(member)) {
                 sources.add(member);
             } else {
-                sourcesNeeded--; // it has never voted, so it has nothing to tell
+                sourcesNeeded--; // without a registered disk it has never voted, so there is
+                                 // nothing to fetch
             }
         }
     }
@@ -90,19 +94,20 @@ final class RegisterCatchUp {
         return partition;
     }
 
-    /** Whether too few replicas are left that may know it all. */
+    /** Whether too few of the remaining sources may be complete for the catch-up to finish. */
     boolean hasTooFewSources() {
         return !isSalvaging && sources.size() - incompleteSources.size() < sourcesNeeded;
     }
 
     /**
-     * Takes in one page, or notes that all is learned.
+     * Fetches and stores one page, or marks the partition complete if nothing is left to fetch.
      *
-     * @param scheduleNextStep hears how long to wait before the next step
+     * @param scheduleNextStep receives the delay before the next step, in nanoseconds
      */
     void step(LongConsumer scheduleNextStep) {
         if (!StrongPlacement.canParticipate(shard)) {
-            // The directory may turn out to be an old copy, and all that it learned would be void.
+            // The data directory may still turn out to be rolled back, which would invalidate
+            // everything fetched.
             shard.environment().schedule(0, () -> backOff(scheduleNextStep));
             return;
         }
@@ -164,7 +169,8 @@ final class RegisterCatchUp {
                                 (long) StoredRegister.OVERHEAD_BYTES
                                         + entry.copy().state().valueBytes())
                         .sum();
-        // A whole replica has nearly all of it, and the change may be what frees its full disk.
+        // A complete replica may use the disk reserve: it has nearly all the data already, and the
+        // ring change may be what frees its full disk.
         RegisterRowUpdate<Boolean> update =
                 RegisterRowUpdate.of(
                         bytes,

@@ -74,7 +74,10 @@ record RegisterExpiry(
                                 isStored -> (isStored ? action : otherwise).run(), otherwise));
     }
 
-    /** Whether the row stands for a value of this replica. A stale row is removed. */
+    /**
+     * Returns whether the expiry index entry refers to a current value of this replica. Removes the
+     * entry if it is stale.
+     */
     private static boolean validateIndexEntry(
             StoredAcceptors acceptors, RegisterRows rows, ExpiryScan.Entry entry) {
         StoredRegister stored = StoredRegister.decode(rows.get(entry.key()));

@@ -26,7 +26,10 @@ import org.jspecify.annotations.Nullable;
 record RegisterPageServer(
         ShardContext shard, StrongPartitions partitions, MaintenanceListener maintenance) {
 
-    /** Sends its registers to one who has to learn, if they are all there is to know. */
+    /**
+     * Returns a page of registers to a replica that is catching up. An incomplete or corrupt
+     * replica rejects the request, unless the sender is salvaging after an accepted data loss.
+     */
     void fetch(RegisterRequest.Fetch request, Consumer<PeerReply> listener) {
         PeerReply rejection =
                 rejectionIfNotReady(request, request.partition(), request.isSalvaging());
@@ -78,7 +81,8 @@ record RegisterPageServer(
                 isCorrupt = true;
                 maintenance.scheduleRepair(entry.key());
             } else if (stored.isCurrentIn(state) || !state.isComplete()) {
-                // What a directory held that was put back is the best that is left to salvage.
+                // An incomplete replica also sends registers from before a restore, which are the
+                // best data left to salvage.
                 Register register = stored.register();
                 registers.add(
                         new RegisterCopy(
@@ -92,7 +96,9 @@ record RegisterPageServer(
                         request.id(), request.epoch(), registers, page.resumeAfter());
     }
 
-    /** Says of which keys it holds less than the sender. */
+    /**
+     * Returns the keys for which this replica has a lower ballot than the sender, or no register.
+     */
     void compare(RegisterRequest.Compare request, Consumer<PeerReply> listener) {
         PeerReply rejection = rejectionIfNotReady(request, request.partition(), false);
         if (rejection != null || request.ballots().isEmpty()) {

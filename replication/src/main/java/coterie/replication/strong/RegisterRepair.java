@@ -30,13 +30,19 @@ import java.util.function.UnaryOperator;
  */
 final class RegisterRepair {
 
-    /** So many keys that requests came across are repaired at once; a sweep finds the others. */
+    /**
+     * The limit on concurrent repairs triggered by requests. A later sweep finds the keys that were
+     * skipped.
+     */
     private static final int MAX_CONCURRENT_KEYS = 16;
 
-    /** A damaged replica rejects the first round, which tells how high the next one has to be. */
+    /**
+     * Several rounds may be needed: a corrupt replica rejects the first round, and its rejection
+     * reports the ballot that the next round must exceed.
+     */
     private static final int MAX_ROUNDS = 4;
 
-    /** How long the replicas beyond a majority are given to vote. */
+    /** How long to wait for the remaining replicas' votes after a majority has voted. */
     private static final long LATE_VOTE_WAIT_NANOS = 50_000_000L;
 
     private final ShardContext shard;
@@ -56,7 +62,7 @@ final class RegisterRepair {
         this.proposers = proposers;
     }
 
-    /** Repairs the key within the background's budget, if there is room. */
+    /** Schedules a repair within the background budget, unless too many repairs are in progress. */
     void schedule(Key key) {
         if (inProgress.size() < MAX_CONCURRENT_KEYS && inProgress.add(key)) {
             shard.environment()
@@ -69,7 +75,7 @@ final class RegisterRepair {
     /**
      * Repairs the key now.
      *
-     * @param onDone hears whether all replicas that answer have voted for it
+     * @param onDone receives whether all responding replicas have voted for the newest state
      */
     void repair(Key key, Consumer<Boolean> onDone) {
         readReplicas(
@@ -121,8 +127,9 @@ final class RegisterRepair {
     }
 
     /**
-     * Lets this node's damaged register go on from the newest that any replica holds, since an
-     * operator has accepted the loss.
+     * Restores this node's corrupt register from the newest state on any replica, after an operator
+     * has accepted the data loss. Runs a normal repair instead if a replica does not respond or a
+     * majority is intact.
      */
     void salvage(Key key, Consumer<Boolean> onDone) {
         StoredAcceptors acceptors = StoredAcceptors.forCurrentEpoch(shard);
@@ -176,7 +183,10 @@ final class RegisterRepair {
                                         .toList()));
     }
 
-    /** Removes a tombstone for which all replicas of a settled ring have voted in this ballot. */
+    /**
+     * Purges a tombstone if all replicas have voted for it in this ballot, and no ring change is in
+     * progress.
+     */
     void purgeTombstone(Key key, Ballot ballot, Runnable onDone) {
         Epoch epoch = shard.epoch();
         int replicaCount = StrongPlacement.acceptorSet(shard, key).members().size();
@@ -203,7 +213,7 @@ final class RegisterRepair {
                 });
     }
 
-    /** Removes what a transaction has left in the register. */
+    /** Cleans up the intent or unfinished transaction record in the register. */
     void cleanUpTransaction(Key key, RegisterState state, Runnable onDone) {
         cleanup.cleanUpRegister(key, state, onDone);
     }

@@ -6,18 +6,24 @@ import coterie.storage.RegisterRow;
 import coterie.storage.Stamp;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes the cells of strong keys for readers outside a running node. */
+/** Decodes the stored rows of strong keys for readers outside a running node. */
 public final class RegisterRowDecoder {
 
     private RegisterRowDecoder() {}
 
-    /** What a partition's own cell says, or null if the replica has never taken part in it. */
+    /**
+     * Decodes a partition row. Returns null if the node has never been an acceptor for the
+     * partition.
+     */
     public static @Nullable PartitionState partition(byte[] content) {
         StoredPartition stored = StoredPartition.decode(new RegisterRow.Present(content));
         return stored == null ? null : stored.state();
     }
 
-    /** The register in a key's cell, or null if it is left from an earlier time as a replica. */
+    /**
+     * Decodes a key's row. Returns null if it is left over from an earlier period in which the node
+     * replicated the partition.
+     */
     public static @Nullable Register register(byte[] content, PartitionState partition) {
         StoredRegister stored = StoredRegister.decode(new RegisterRow.Present(content));
         return stored != null
@@ -27,7 +33,7 @@ public final class RegisterRowDecoder {
                 : null;
     }
 
-    /** The stamp of a key's cell: the ballot of its state. */
+    /** Returns the ballot of the row's state, as a change index stamp. */
     public static Stamp stamp(RegisterRow row) {
         StoredRegister stored = StoredRegister.decode(row);
         return stored == null ? Stamp.NONE : StoredRegister.stampOf(stored.register().ballot());

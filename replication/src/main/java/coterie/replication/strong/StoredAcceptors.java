@@ -14,8 +14,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the acceptor rules to a partition's stored cells. It is immutable, because the storage
- * writer uses it on its own thread.
+ * Applies the acceptor rules to a partition's stored registers. It is immutable, because the
+ * storage writer uses it on its own thread.
  *
  * @param epoch the epoch of the requests
  * @param isRingSettled whether no ring change is in progress in that epoch
@@ -29,7 +29,10 @@ record StoredAcceptors(long epoch, boolean isRingSettled, long wallMillis) {
                 shard.clock().wallMillis());
     }
 
-    /** What this node knows of the partition, or null where it takes no part in the epoch. */
+    /**
+     * Returns the stored partition state, or null if this node is not an acceptor for the partition
+     * in this epoch.
+     */
     @Nullable PartitionState partitionState(RegisterRow partitionRow) {
         StoredPartition stored = StoredPartition.decode(partitionRow);
         PartitionState partition = stored == null ? null : stored.state();
@@ -49,7 +52,8 @@ record StoredAcceptors(long epoch, boolean isRingSettled, long wallMillis) {
     }
 
     /**
-     * Lets the key's acceptor take a step, and stores what it becomes; empty where there is none.
+     * Applies the step to the key's acceptor, and stores the new state. Returns empty if this node
+     * is not an acceptor for the key.
      */
     <A> Optional<A> update(RegisterRows rows, Key key, Function<Acceptor, Optional<A>> step) {
         PartitionState partition = partitionState(rows.partitionRow());
@@ -58,7 +62,8 @@ record StoredAcceptors(long epoch, boolean isRingSettled, long wallMillis) {
         }
         RegisterRow keyRow = rows.get(key);
         Acceptor acceptor = load(partition, keyRow);
-        // A damaged cell is stored in any case, or its promise would rise with the partition's.
+        // A corrupt row is always rewritten, which fixes its promise. Otherwise it would count as
+        // having promised the partition's highest ballot, which keeps rising.
         Register before = keyRow instanceof RegisterRow.Corrupt ? null : acceptor.register();
         Optional<A> result = step.apply(acceptor);
         Register after = acceptor.register();
@@ -81,7 +86,10 @@ record StoredAcceptors(long epoch, boolean isRingSettled, long wallMillis) {
         return result;
     }
 
-    /** A retry that only finds its receipt makes a promise, which must not postpone the purge. */
+    /**
+     * Returns the change time to store. A retried request that only looks up its earlier result
+     * still raises the promise, but must not postpone the purge of that result.
+     */
     private long lastChangeMillis(RegisterRow keyRow, Register before, Register after) {
         boolean isSameTombstone =
                 before.ballot().equals(after.ballot()) && after.state().isPurgeable();
@@ -93,7 +101,7 @@ record StoredAcceptors(long epoch, boolean isRingSettled, long wallMillis) {
         return register == null ? Value.NEVER : register.state().expiresAtMillis();
     }
 
-    /** Nearly each step raises the promise, which is quicker to compare than the state. */
+    /** Nearly every step raises the promise, which is faster to compare than the state. */
     private static boolean differ(Register before, Register after) {
         return after.promised().isAbove(before.promised()) || !after.equals(before);
     }

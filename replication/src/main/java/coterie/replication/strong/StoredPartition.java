@@ -14,18 +14,18 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of the storage cell that holds a partition's disk id and acceptor state. If the cell
- * is missing, the disk was lost or never used.
+ * The content of a partition row, which holds the partition's disk id and acceptor state. If the
+ * row is missing, the disk was lost or never used.
  *
  * <p>The encoding is the disk id as a u64, then the state, if any, as {@link RegisterCodec} writes
  * it.
  *
- * @param diskId the id under which the cluster knows this data
+ * @param diskId the id under which this data is registered in the cluster metadata
  * @param state null if the node has never acted as an acceptor on this disk
  */
 record StoredPartition(long diskId, @Nullable PartitionState state) {
 
-    /** Null where nothing can be read. */
+    /** Returns null if the row is missing or corrupt. */
     static @Nullable StoredPartition decode(RegisterRow row) {
         if (!(row instanceof RegisterRow.Present(byte[] content))) {
             return null;
@@ -36,24 +36,25 @@ record StoredPartition(long diskId, @Nullable PartitionState state) {
             return new StoredPartition(
                     diskId, in.remaining() == 0 ? null : RegisterCodec.decodePartition(in));
         } catch (MalformedException e) {
-            throw new IllegalStateException("a sound cell that makes no sense", e);
+            throw new IllegalStateException(
+                    "partition row has a valid checksum but cannot be decoded", e);
         }
     }
 
-    /** The node has this part in the partition from now on, on the same disk. */
+    /** Replaces the acceptor state, and keeps the disk id. */
     static void storeState(RegisterRows rows, PartitionState state) {
         StoredPartition before = decode(rows.partitionRow());
         if (before == null) {
-            throw new IllegalStateException("no disk has taken part here");
+            throw new IllegalStateException("partition row is missing or corrupt");
         }
         new StoredPartition(before.diskId, state).writeTo(rows);
     }
 
     /**
-     * Gives a partition the id of its disk, unless it has one, and returns the one that it has
-     * then.
+     * Stores the disk id unless the partition already has one, and returns the resulting id.
      *
-     * @param replaceExisting whether all is to be forgotten that was known under another id
+     * @param replaceExisting whether to replace an existing id too, which discards the acceptor
+     *     state
      */
     static long assignDiskId(RegisterRows rows, long id, boolean replaceExisting) {
         StoredPartition before = decode(rows.partitionRow());
@@ -65,9 +66,9 @@ record StoredPartition(long diskId, @Nullable PartitionState state) {
     }
 
     /**
-     * Brings a partition to an epoch, if it is on the disk that the cluster knows of.
+     * Advances the partition to the epoch, provided that its disk id is the registered one.
      *
-     * @return what the cell says then, or nothing where it cannot be read
+     * @return the resulting content of the row, or empty if the row is missing or corrupt
      */
     static Optional<StoredPartition> advanceToEpoch(
             RegisterRows rows,

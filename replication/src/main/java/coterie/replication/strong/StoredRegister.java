@@ -17,7 +17,7 @@ import coterie.storage.binary.Output;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of the storage cell that holds a strong key's register.
+ * The content of the storage row that holds a strong key's register.
  *
  * <p>The encoding is the time as a u64, then the register as {@link RegisterCodec} writes it.
  *
@@ -26,18 +26,21 @@ import org.jspecify.annotations.Nullable;
 record StoredRegister(long storedMillis, Register register) {
 
     /**
-     * For so long a write that is sent again under its id finds its receipt, and a transaction its
-     * record.
+     * How long receipts and transaction records are kept, so that a retry with the same id finds
+     * them.
      */
     static final long RESULT_RETENTION_MILLIS = 10 * 60_000L;
 
-    /** For so long a tombstone or a promise stays, since its round may still be in progress. */
+    /**
+     * How long a tombstone or a promise is kept at least, because its round may still be in
+     * progress.
+     */
     private static final long MIN_RETENTION_MILLIS = 1_000;
 
-    /** About what a cell takes beside its value. */
+    /** The approximate size of a row, excluding its value. */
     static final int OVERHEAD_BYTES = 256;
 
-    /** Null where there is nothing, or nothing can be read. */
+    /** Returns null if the row is missing or corrupt. */
     static @Nullable StoredRegister decode(RegisterRow row) {
         if (!(row instanceof RegisterRow.Present(byte[] content))) {
             return null;
@@ -46,11 +49,15 @@ record StoredRegister(long storedMillis, Register register) {
             Input in = new Input(content);
             return new StoredRegister(in.u64(), RegisterCodec.decodeRegister(in));
         } catch (MalformedException e) {
-            throw new IllegalStateException("a sound cell that makes no sense", e);
+            throw new IllegalStateException(
+                    "register row has a valid checksum but cannot be decoded", e);
         }
     }
 
-    /** Null also where the cell was damaged, and its replica has not voted since. */
+    /**
+     * Like {@link #decode}, but also returns null if the row was corrupt earlier and the replica
+     * has not voted since.
+     */
     static @Nullable StoredRegister decodeIfIntact(RegisterRow row, PartitionState partition) {
         StoredRegister stored = decode(row);
         boolean isCorrupt =
@@ -60,12 +67,15 @@ record StoredRegister(long storedMillis, Register register) {
         return isCorrupt ? null : stored;
     }
 
-    /** False for what is left from an earlier time in which the node held the partition. */
+    /**
+     * Returns false for a register left over from an earlier period in which this node replicated
+     * the partition.
+     */
     boolean isCurrentIn(PartitionState partition) {
         return register.sinceEpoch() == partition.sinceEpoch();
     }
 
-    /** Whether it has been left alone for so long that no request will miss it. */
+    /** Whether the register has been unchanged for so long that no request can still need it. */
     boolean isOldEnoughToPurge(ShardContext shard) {
         return holdsRequestResult()
                 ? Math.min(ageMillis(shard), shard.clock().millisSinceLastJump())
@@ -73,18 +83,21 @@ record StoredRegister(long storedMillis, Register register) {
                 : ageMillis(shard) >= MIN_RETENTION_MILLIS;
     }
 
-    /** Of one that may be forgotten: whether it holds a receipt or a transaction's record. */
+    /** Whether the register, which must be purgeable, holds a receipt or a transaction record. */
     boolean holdsRequestResult() {
         return register.state().isPresent() || !register.state().receipts().equals(Receipts.NONE);
     }
 
-    /** Of a tombstone: how much longer its bucket's feed needs it, or 0. */
+    /** How much longer the bucket's change feed needs this tombstone, or 0. */
     long remainingRetentionMillis(ShardContext shard, Key key) {
         long millis = register.ballot().equals(Ballot.NONE) ? 0 : shard.feedRetentionMillis(key);
         return millis == 0 ? 0 : Math.max(0, millis - ageMillis(shard));
     }
 
-    /** A ballot as the change index has it. Stamps are in the order of their ballots. */
+    /**
+     * Converts a ballot to a stamp for the change index. Stamps sort in the same order as their
+     * ballots.
+     */
     static Stamp stampOf(Ballot ballot) {
         return new Stamp(ballot.epoch(), ballot.round(), ballot.runId());
     }

@@ -33,7 +33,10 @@ import java.util.function.ObjLongConsumer;
  */
 final class StrongCoordinator {
 
-    /** A read looks twice before it asks for a round, since a write may have been on its way. */
+    /**
+     * A quorum read is tried twice before a Paxos round, because replicas may disagree only due to
+     * a write in flight.
+     */
     private static final int MAX_READ_ATTEMPTS = 2;
 
     private final ShardContext shard;
@@ -54,7 +57,6 @@ final class StrongCoordinator {
         this.forwarded = new ForwardedRequests(shard);
     }
 
-    /** Carries out a client's request. */
     void execute(StrongRequest request, Consumer<StrongOutcome> listener) {
         if (request.isRead()) {
             int readAttempts = request.fencingToken() == null ? MAX_READ_ATTEMPTS : 1;
@@ -86,7 +88,8 @@ final class StrongCoordinator {
     }
 
     /**
-     * A round settles what the replicas cannot tell, and records a token that is new to the key.
+     * Tries quorum reads, then falls back to a Paxos round. A round is needed if the replicas
+     * disagree, or to record a new fencing token.
      */
     private void read(
             StrongRequest request,
@@ -153,7 +156,10 @@ final class StrongCoordinator {
         return request.withTimeout(Math.max(1, deadline - shard.environment().nanos()));
     }
 
-    /** Proposes what another node was asked. A read may be answered twice, a change may not. */
+    /**
+     * Executes a request that another node has forwarded. A duplicated read may run twice, but a
+     * write must not.
+     */
     void onForwardedRequest(
             NodeId from, RegisterRequest.Propose request, Consumer<PeerReply> onReply) {
         if (request.action() instanceof StrongRequest.Read

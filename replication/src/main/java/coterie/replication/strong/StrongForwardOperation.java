@@ -27,18 +27,18 @@ import java.util.function.Consumer;
 final class StrongForwardOperation extends Operation<StrongOutcome>
         implements PendingCalls.ReplyHandler<RegisterReply.ProposeReply> {
 
-    /** How long it waits once all candidates were tried. */
+    /** The pause before starting over once all candidates have been tried. */
     private static final long PAUSE_NANOS = 20_000_000L;
 
-    /** How long a probe is waited for: so often as long as the node usually takes. */
+    /** A probe's timeout, as a multiple of the node's usual latency. */
     private static final int PROBE_TIMEOUT_FACTOR = 4;
 
     private static final long MIN_PROBE_TIMEOUT_NANOS = 100_000_000L;
 
-    /** After so long a node that has a repeatable request is asked whether it is still there. */
+    /** How often a node is probed while it executes an idempotent request. */
     private static final long PROBE_INTERVAL_NANOS = 250_000_000L;
 
-    /** The proposer gives up earlier by this share of the time, so that its answer arrives. */
+    /** The proposer's timeout is 5% shorter than this node's, so that its reply arrives in time. */
     private static final int RESPONSE_MARGIN_DIVISOR = 20;
 
     private final StrongRequest request;
@@ -46,10 +46,13 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
     private final Deque<NodeId> candidates;
     private final Map<NodeId, ReplicaState> states = new TreeMap<>();
 
-    /** How many nodes were handed the request and have neither answered nor rejected. */
+    /** The number of nodes that were sent the request, and have neither replied nor rejected it. */
     private int unansweredForwards;
 
-    /** How many nodes were given up, which voids their timers. */
+    /**
+     * The number of abandoned candidates. Incrementing it disables the timers of the previous
+     * attempt.
+     */
     private int attempt;
 
     StrongForwardOperation(
@@ -105,7 +108,8 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
     private void probeThenRun(NodeId node, Runnable task) {
         Runnable onUnreachable =
                 ifStillCurrentAttempt(() -> abandonCandidate(node, ReplicaState.UNREACHABLE));
-        // The timeout grows with each attempt, or a distant node would never be found.
+        // The timeout grows with each attempt. Otherwise probes of a distant node would always time
+        // out.
         long adaptiveTimeoutNanos =
                 PROBE_TIMEOUT_FACTOR * shard().latencies().hedgeAfterNanos(node);
         Environment.Timer timeout =
@@ -155,7 +159,7 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
         }
     }
 
-    /** That this proposer did nothing says nothing of one that was given up before. */
+    /** Even if this proposer did nothing, a previously abandoned one may have applied the write. */
     @Override
     public void onReply(NodeId from, RegisterReply.ProposeReply reply) {
         unansweredForwards--;
@@ -171,7 +175,7 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
                         : reply.outcome());
     }
 
-    /** Nothing was begun there. */
+    /** A node that rejects the request has not started it. */
     @Override
     public void onRejected(NodeId from, PeerReply.Refused rejected) {
         unansweredForwards--;

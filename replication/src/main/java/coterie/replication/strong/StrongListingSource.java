@@ -35,8 +35,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key space of strong keys, for listings. A listing queries a majority of each set of
- * primaries. This class also serves those queries on a replica.
+ * Lists strong keys. The coordinator queries a majority of each set of primaries, and this class
+ * also serves those queries on a replica.
  *
  * <p>Replies include deleted keys. A replica that missed a delete still holds the value, and only
  * the tombstone's higher ballot shows that it is gone.
@@ -72,7 +72,7 @@ record StrongListingSource(
         return new Page(reply.entries(), reply.hasMore() ? reply.entries().getLast().key() : null);
     }
 
-    /** A replica that is on its way to the epoch, or has yet to learn, may soon be there. */
+    /** A replica that is switching epochs or catching up may be ready soon. */
     @Override
     public boolean isRetryable(Reason rejection) {
         return switch (rejection) {
@@ -81,7 +81,7 @@ record StrongListingSource(
         };
     }
 
-    /** Answers with {@link Listed}, or rejects. */
+    /** Replies with {@link Listed} or a rejection. */
     void serve(ListRegisters request, Consumer<PeerReply> listener) {
         PeerRequest.ListKeys keys = request.keys();
         PeerReply rejection = StrongReplica.rejectionIfNotReady(shard, request);
@@ -103,8 +103,8 @@ record StrongListingSource(
     }
 
     /**
-     * A key that a transaction creates or deletes is read, since only the record says whether it is
-     * there.
+     * Reads each key that a transaction is creating or deleting, because only the transaction
+     * record determines whether the key exists.
      */
     private void onScanResult(
             ListRegisters request,
@@ -150,7 +150,8 @@ record StrongListingSource(
     }
 
     /**
-     * Notes in {@code keysWithIntents} the places of the keys whose presence depends on an intent.
+     * Also adds to {@code keysWithIntents}, by index in the reply, the keys whose existence depends
+     * on an intent.
      */
     private PeerReply buildReply(
             ListRegisters request,

@@ -29,10 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class StrongPartitions {
 
-    /** After which a disk that did not take something is asked again. */
+    /** The delay before a failed storage update is retried. */
     private static final long RETRY_NANOS = 100_000_000L;
 
-    /** So many partitions fetch a page at once. */
     private static final int MAX_CONCURRENT_FETCHES = 4;
 
     private final ShardContext shard;
@@ -40,17 +39,21 @@ final class StrongPartitions {
     private final Consumer<PartitionId> onReady;
 
     /**
-     * As they are on disk, where that is at the shard's epoch; their ballots may be out of date.
+     * The stored states of the partitions that have reached the shard's epoch. Their ballots may be
+     * out of date.
      */
     private final Map<PartitionId, PartitionState> states = new TreeMap<>();
 
-    /** Of which all is known that was chosen before the change in progress. */
+    /** The partitions that have every state that was chosen before the current ring change. */
     private final Set<PartitionId> caughtUp = new TreeSet<>();
 
     private final Set<PartitionId> pendingCatchUp = new TreeSet<>();
     private final Set<PartitionId> lackingSources = new TreeSet<>();
 
-    /** Cleared with each epoch and each disk, which also voids the disk updates in progress. */
+    /**
+     * Cleared whenever the epoch or the disk id changes, which also disables the callbacks of
+     * storage updates in progress.
+     */
     private final JobQueue<RegisterCatchUp, Long> jobs;
 
     private @Nullable Epoch ringChangeEpoch;
@@ -60,8 +63,8 @@ final class StrongPartitions {
     private volatile int unrecoverableCount;
 
     /**
-     * @param partitions those of the shard
-     * @param onReady hears of each once it is at the epoch, with nothing to learn
+     * @param partitions the shard's partitions
+     * @param onReady receives each partition once it has reached the epoch and caught up
      */
     StrongPartitions(
             ShardContext shard, List<PartitionId> partitions, Consumer<PartitionId> onReady) {
@@ -112,7 +115,10 @@ final class StrongPartitions {
                                 onDurable, () -> shard.environment().schedule(RETRY_NANOS, retry)));
     }
 
-    /** Looks whether the partition's own cell can still be read; its loss is that of the disk. */
+    /**
+     * Checks that the row with the partition's state is still readable. Losing it counts as losing
+     * the disk.
+     */
     void checkPartitionRow(PartitionId partition) {
         if (states.containsKey(partition)) {
             Consumer<Boolean> onChecked =
@@ -137,7 +143,10 @@ final class StrongPartitions {
         }
     }
 
-    /** The shard goes by another epoch; what it has learned holds only within one change. */
+    /**
+     * Switches to the shard's new epoch. A finished catch-up stays valid only across consecutive
+     * steps of one ring change.
+     */
     void onRingChanged() {
         Epoch previousEpoch = ringChangeEpoch;
         ringChangeEpoch = StrongPlacement.isRingSettled(shard) ? null : shard.epoch();
@@ -147,7 +156,10 @@ final class StrongPartitions {
         advanceAllPartitions();
     }
 
-    /** The cluster has agreed on something; on this node's first disk, perhaps. */
+    /**
+     * Advances the partitions if this node's disk was not registered yet, because the new metadata
+     * may register it.
+     */
     void onMetadataChanged() {
         if (disk == null) {
             advanceAllPartitions();
@@ -155,7 +167,8 @@ final class StrongPartitions {
     }
 
     /**
-     * Without a registered disk all is yet to be learned, so that no change counts on this node.
+     * Advances all partitions to the shard's epoch. Until the disk is registered they count as
+     * pending, so that no ring change relies on this node.
      */
     private void advanceAllPartitions() {
         jobs.clear();
@@ -220,7 +233,7 @@ final class StrongPartitions {
         if (stored.diskId() != registeredDisk.id()
                 || state == null
                 || state.epoch() != shard.epoch().value()) {
-            return; // the cell is ahead of what this node has read of the log
+            return; // the stored row is ahead of this node's view of the metadata log
         }
         states.put(partition, state);
         boolean isChanging = primaryLists(partition).size() > 1;
@@ -263,17 +276,20 @@ final class StrongPartitions {
         unrecoverableCount = lackingSources.size();
     }
 
-    /** What is on disk of the partition, or null where that has not come to the shard's epoch. */
+    /** The partition's stored state, or null if it has not reached the shard's epoch. */
     @Nullable PartitionState state(PartitionId partition) {
         return states.get(partition);
     }
 
-    /** In how many partitions this node has not yet learned all; from any thread. */
+    /** The number of partitions that have yet to catch up. Thread-safe. */
     int pendingCount() {
         return pendingCount;
     }
 
-    /** Of how many of them too few replicas are left to learn from; from any thread. */
+    /**
+     * The number of partitions that cannot catch up, because too few complete replicas remain.
+     * Thread-safe.
+     */
     int unrecoverableCount() {
         return unrecoverableCount;
     }

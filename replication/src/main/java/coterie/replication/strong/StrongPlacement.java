@@ -24,18 +24,22 @@ final class StrongPlacement {
 
     private StrongPlacement() {}
 
-    /** So many primaries has each strong key, or all members where there are fewer. */
+    /**
+     * The number of primaries of each strong key. A cluster with fewer members uses all of them.
+     */
     static int replicaCount(ShardContext shard) {
         StrongKeyMetadata metadata = shard.rings().metadata().strong();
         if (!metadata.hasReplicaCount()) {
-            throw new IllegalStateException("no quorum is known before the copies are agreed on");
+            throw new IllegalStateException(
+                    "the cluster metadata has no replica count for strong keys yet");
         }
         return metadata.replicaCount();
     }
 
     /**
-     * Whether this node's registers may be trusted. An old directory has forgotten its promises,
-     * and only another member can tell; waiting for one costs nothing where each quorum needs one.
+     * Whether this node's registers can be trusted. A rolled-back data directory has lost promises,
+     * which only another member can detect. Waiting for that member costs no availability if every
+     * quorum needs a second node anyway.
      */
     static boolean canParticipate(ShardContext shard) {
         return shard.isRollbackCheckDone()
@@ -43,7 +47,7 @@ final class StrongPlacement {
                 && (shard.isRollbackCheckConfirmed() || isSoleReplica(shard));
     }
 
-    /** A member that is being removed will never answer. */
+    /** Ignores members that are being removed, because they will never respond. */
     private static boolean isSoleReplica(ShardContext shard) {
         return replicaCount(shard) == 1
                 || shard.rings().topology().readRing().members().stream()
@@ -61,18 +65,18 @@ final class StrongPlacement {
         return !shard.rings().topology().isChanging();
     }
 
-    /** Whether the present epoch began when an operator accepted a loss. */
+    /** Whether the current epoch was started by an operator accepting a data loss. */
     static boolean isLossAccepted(ShardContext shard) {
         return shard.epoch().equals(shard.rings().metadata().strong().lossAcceptedAt());
     }
 
-    /** Whether so many of the key's replicas have no room that the others are no quorum. */
+    /** Whether so many of the key's replicas have full disks that the rest cannot form a quorum. */
     static boolean isBlockedByFullDisks(
             ShardContext shard, Key key, Map<NodeId, ReplicaState> states) {
         return !acceptorSet(shard, key).isQuorum(node -> states.get(node) != ReplicaState.FULL);
     }
 
-    /** What a client is told where too few of the key's replicas took part. */
+    /** The failure to return to a client when too few of the key's replicas took part. */
     static Failure quorumFailure(
             ShardContext shard,
             Key key,
@@ -108,7 +112,10 @@ final class StrongPlacement {
         return new AcceptorSet(isSame ? List.of(current) : List.of(current, next));
     }
 
-    /** First stands the list that is, then the one to come, whichever of them reads go by. */
+    /**
+     * Returns the current ring's list, followed by the next ring's during a change, regardless of
+     * which ring serves reads.
+     */
     static List<PreferenceList> preferenceLists(ShardContext shard, PartitionId partition) {
         List<PreferenceList> lists =
                 shard.rings().topology().writePreferenceLists(partition, replicaCount(shard));

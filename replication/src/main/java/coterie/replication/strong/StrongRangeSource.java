@@ -28,8 +28,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules for range reads of strong keys, on the coordinator and on a replica. Only a vote has a
- * stamp, so equal stamps on a quorum prove that the state was chosen.
+ * Implements range reads of strong keys, on the coordinator and on a replica. A replica reports a
+ * row's ballot as its version stamp only if it voted in that ballot. Equal stamps from a quorum
+ * therefore prove that Paxos chose the state.
  */
 record StrongRangeSource(ShardContext shard, StrongListingSource listing) implements RangeSource {
 
@@ -58,7 +59,8 @@ record StrongRangeSource(ShardContext shard, StrongListingSource listing) implem
             Key key, RangeRow row, QuorumReceipt quorum) {
         StrongOutcome.Found found = row.strongValue();
         if (found != null && found.content().hasExpiry()) {
-            // A read deletes an expired value, so that a node whose time is behind cannot show it.
+            // Null forces a single-key read, which deletes an expired value so that a node with a
+            // slow clock cannot return it.
             long nowMillis = shard.clusterClock().trustedMillisOrRequestGrant();
             if (nowMillis == Value.NO_TIME || found.content().isExpiredAt(nowMillis)) {
                 return null;
@@ -117,7 +119,8 @@ record StrongRangeSource(ShardContext shard, StrongListingSource listing) implem
         if (partition == null) {
             listing.maintenance().checkPartitionRow(request.fetch().keys().partition());
         }
-        // An incoming replica may be incomplete: the current ring's majority names every key.
+        // An incoming replica may be incomplete, because a majority of the current ring's replicas
+        // lists every key.
         if (partition == null
                 || (partition.role() == PartitionState.ReplicaRole.CURRENT
                         && !partition.isComplete())) {
@@ -139,7 +142,8 @@ record StrongRangeSource(ShardContext shard, StrongListingSource listing) implem
         AcceptorReply.CurrentState stateReply =
                 (AcceptorReply.CurrentState) acceptor.handle(AcceptorRequest.Read.READ);
         if (!stateReply.voted() && acceptor.partition().isComplete()) {
-            // Otherwise the copies that a join leaves would be read alone every time.
+            // Otherwise the registers copied during a join would need a single-key read in every
+            // range read.
             listing.maintenance().scheduleRepair(key);
         }
         if (!stateReply.voted() || stateReply.state().intent() != null) {

@@ -30,8 +30,8 @@ final class StrongRead implements AcceptorPoll.Listener {
     private List<NodeId> remainingReplicas = List.of();
 
     /**
-     * @param onRoundNeeded runs where the replicas cannot tell what is chosen, or something is to
-     *     change
+     * @param onRoundNeeded runs if the replies do not show which state is chosen, or if the
+     *     proposal would change the register
      */
     StrongRead(
             ShardContext shard,
@@ -51,7 +51,8 @@ final class StrongRead implements AcceptorPoll.Listener {
     }
 
     /**
-     * Tells for how long the replicas have held their versions, before the proposal is answered.
+     * Sets a listener that receives how long each replica has held its version, before the proposal
+     * completes.
      */
     StrongRead withAgeListener(ObjLongConsumer<Version> listener) {
         ageListener = listener;
@@ -98,7 +99,7 @@ final class StrongRead implements AcceptorPoll.Listener {
         }
     }
 
-    /** A proposer may be in the middle of a step, so it hears of this in a turn of its own. */
+    /** Notifies in a separate task, because the proposer may be in the middle of a state change. */
     @Override
     public void onFinished() {
         shard.environment().schedule(0, onRoundNeeded);

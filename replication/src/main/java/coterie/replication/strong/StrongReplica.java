@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StrongReplica {
 
-    /** A promise that no vote follows stays in memory until there are so many. */
+    /** A promise that is not followed by a vote stays in memory until this limit is reached. */
     static final int MAX_VOLATILE_PROMISES = 4_096;
 
     private final ShardContext shard;
@@ -54,7 +54,10 @@ final class StrongReplica {
     /** A vote whose commit failed can still appear after a crash, until another commit succeeds. */
     private boolean hasUncertainCommit;
 
-    /** A promise that fails on a full disk tells the client that nothing was written. */
+    /**
+     * While the disk is full, promises go to storage. A write then fails in phase 1, and the client
+     * knows that nothing was written.
+     */
     private boolean isDiskFull;
 
     StrongReplica(ShardContext shard, MaintenanceListener maintenance) {
@@ -63,8 +66,8 @@ final class StrongReplica {
     }
 
     /**
-     * Answers with {@link RegisterReply.AcceptorResponse}, or rejects; a promise or vote then holds
-     * across a crash.
+     * Replies with {@link RegisterReply.AcceptorResponse} or a rejection. A promise or vote in the
+     * reply survives a crash.
      */
     void serve(RegisterRequest.AcceptorCall request, Consumer<PeerReply> listener) {
         PeerReply rejection = rejectionIfNotReady(shard, request);
@@ -111,7 +114,7 @@ final class StrongReplica {
         serve(request, listener);
     }
 
-    /** Refuses a request that would break a volatile promise. */
+    /** Rejects a request that would break an in-memory promise, and returns whether it did. */
     private boolean rejectIfBelowPromise(
             RegisterRequest.AcceptorCall request, Consumer<PeerReply> listener) {
         promises.advanceToEpoch(request.epoch().value());
@@ -125,15 +128,16 @@ final class StrongReplica {
     }
 
     /**
-     * A promise must report every lower vote. A read finds them all if none is being stored, since
-     * later ones are refused. Otherwise the promise queues behind them.
+     * A promise must report any vote in a lower ballot. If no update of the key is in progress, a
+     * read is enough, because later votes in lower ballots are rejected. Otherwise the promise is
+     * queued behind the updates.
      */
     private void promise(
             RegisterRequest.AcceptorCall request, Ballot ballot, Consumer<PeerReply> listener) {
         if (rejectIfBelowPromise(request, listener)) {
             return;
         }
-        // After a rollback, version 0.2.0 would not know that it has forgotten promises.
+        // After a downgrade, version 0.2.0 would not know that it has lost the in-memory promises.
         boolean isVolatile =
                 shard.rings().metadata().supports(ClusterVersion.V0_3)
                         && !hasUncertainCommit
@@ -166,7 +170,10 @@ final class StrongReplica {
                         });
     }
 
-    /** If there is no room, it makes some for the next promise by storing the oldest. */
+    /**
+     * Returns whether another promise fits in memory. If not, starts storing the oldest promise to
+     * free capacity for the next request.
+     */
     private boolean checkCapacityOrStoreOldestPromise(RegisterRequest.AcceptorCall request) {
         if (promises.size() < shard.scaleToShardMemory(MAX_VOLATILE_PROMISES)) {
             return true;
@@ -186,7 +193,10 @@ final class StrongReplica {
         return false;
     }
 
-    /** A promise rewrites the whole cell, and without one nobody could delete on a full disk. */
+    /**
+     * A promise rewrites the entire row. For an existing key it may use the disk reserve, because a
+     * delete on a full disk needs a promise first.
+     */
     private void storePromise(
             RegisterRequest.AcceptorCall request,
             RegisterRow keyRow,
@@ -195,7 +205,10 @@ final class StrongReplica {
                 request, keyRow.sizeBytes(), !(keyRow instanceof RegisterRow.Missing), listener);
     }
 
-    /** Ending a transaction may use a full disk's reserve, or its keys could not be deleted. */
+    /**
+     * Stores a vote. A vote that finishes a transaction may use the reserved space of a full disk,
+     * because the transaction's keys cannot be deleted until it has finished.
+     */
     private void vote(
             RegisterRequest.AcceptorCall request, int bytes, Consumer<PeerReply> listener) {
         applyDurably(
@@ -233,7 +246,10 @@ final class StrongReplica {
                         });
     }
 
-    /** Null where the request may be served; a ring may come while the disk works, so ask twice. */
+    /**
+     * Returns null if the request may be served. The ring can change during a storage operation, so
+     * call this both before and after.
+     */
     static @Nullable PeerReply rejectionIfNotReady(ShardContext shard, PeerRequest<?> request) {
         if (!request.epoch().equals(shard.epoch())) {
             return new PeerReply.Refused(request.id(), shard.epoch(), Reason.OTHER_EPOCH);
@@ -260,7 +276,7 @@ final class StrongReplica {
                                     && tombstone.remainingRetentionMillis(shard, request.key())
                                             == 0));
         }
-        // A repair asks for outlines alone, and so starts no further repair.
+        // A repair reads without values, and therefore does not trigger another repair here.
         if (request.request() == AcceptorRequest.Read.READ
                 && reply instanceof AcceptorReply.CurrentState stateReply
                 && !stateReply.voted()
@@ -330,8 +346,9 @@ final class StrongReplica {
     }
 
     /**
-     * A replica that is not whole promises nothing in a settled ring: the promise would count in no
-     * quorum, and overwrite a register from which an operator may have to salvage the key.
+     * Outside a ring change, an incomplete replica makes no promise for a key without a current
+     * register. The promise would count in no quorum, and could overwrite an old register from
+     * which an operator may have to salvage the key.
      */
     private Function<RegisterRows, Optional<AcceptorReply>> newUpdate(
             Key key, AcceptorRequest query) {
@@ -365,7 +382,8 @@ final class StrongReplica {
     }
 
     /**
-     * Notes when this replica first held a lock's version, so that any node can expire the lock.
+     * Returns how long this replica has held the lock's version, in nanoseconds, so that any node
+     * can expire the lock.
      */
     private long lockVersionAgeNanos(RegisterRequest.AcceptorCall request, AcceptorReply reply) {
         Version version =

@@ -34,8 +34,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entry point for one shard's strong keys. It creates their roles, and dispatches each request
- * to its role.
+ * The entry point for one shard's strong keys. It creates their components, and dispatches each
+ * request to the responsible one.
  */
 public final class StrongShard {
 
@@ -52,9 +52,6 @@ public final class StrongShard {
     private final SweepScheduler sweeps;
     private final ExpiryLoop expiry;
 
-    /**
-     * @param partitionIds the partitions of the shard
-     */
     public StrongShard(ShardContext shard, List<PartitionId> partitionIds) {
         MaintenanceListener maintenance = new ShardMaintenance();
         this.shard = shard;
@@ -79,7 +76,7 @@ public final class StrongShard {
                         shard, true, new RegisterExpiry(shard, repair, this::executeOnRegister));
     }
 
-    /** Carries out a client's request to one key. */
+    /** Executes a client's single-key request. */
     public void executeClientRequest(StrongRequest request, Consumer<StrongOutcome> listener) {
         if (shard.requestLimiter().admitOrReject(listener)) {
             Consumer<StrongOutcome> releasingListener =
@@ -125,7 +122,10 @@ public final class StrongShard {
         }
     }
 
-    /** Asks one register, for a request that some shard has admitted already. */
+    /**
+     * Executes a request that has already passed a shard's admission control. Does not resolve
+     * intents.
+     */
     public void executeOnRegister(StrongRequest request, Consumer<StrongOutcome> listener) {
         shard.awaitStrongReplicaCount(
                 request.timeoutNanos(),
@@ -135,8 +135,8 @@ public final class StrongShard {
     }
 
     /**
-     * Reads a key in a state whose ballot is at least the one of this stamp, and whose transaction,
-     * if any, is decided.
+     * Reads a key once a quorum has reached the ballot that the stamp encodes. If a transaction
+     * holds the key, waits for its decision.
      */
     public void readAtLeast(
             Key key, Stamp stamp, long timeoutNanos, Consumer<StrongOutcome> listener) {
@@ -166,7 +166,7 @@ public final class StrongShard {
                                 .start(remainingNanos, read));
     }
 
-    /** Whether this node knows all its votes in the partition. */
+    /** Whether this node is a trusted replica of the partition that has lost none of its votes. */
     public boolean isCompleteReplicaOf(PartitionId partition) {
         PartitionState state = partitions.state(partition);
         return state != null && state.isComplete() && StrongPlacement.canParticipate(shard);
@@ -179,7 +179,7 @@ public final class StrongShard {
         }
     }
 
-    /** Reads several keys at one moment. */
+    /** Reads a consistent snapshot of several keys. */
     public void readSnapshot(
             List<Key> keys, long timeoutNanos, Consumer<SnapshotOutcome> listener) {
         if (shard.requestLimiter().admitOrReject(listener)) {
@@ -254,47 +254,48 @@ public final class StrongShard {
     }
 
     /**
-     * Gives the partitions the id of the disk on which they are, those that have none or all.
+     * Assigns the disk id to the partitions that have none.
      *
-     * @param replaceExisting whether the node is to forget what it has promised on the present one:
-     *     it takes part in nothing then until the cluster knows of the new id
-     * @param onDurable hears which ids the partitions have, once the disk knows them
+     * @param replaceExisting whether to replace existing ids too. The node then discards its
+     *     promises, and takes part in no quorum until the new id is in the cluster metadata.
+     * @param onDurable receives the partitions' ids once they are durable
      */
     public void assignDiskId(long id, boolean replaceExisting, Consumer<Set<Long>> onDurable) {
         partitions.assignDiskId(id, replaceExisting, onDurable);
     }
 
-    /** Comes to the epoch that the node knows at its start. */
+    /** Advances the partitions to the epoch that the node knows at start-up. */
     public void start() {
         partitions.onRingChanged();
         expiry.startIfSupported();
     }
 
-    /** The shard goes by another epoch. */
     public void onRingChanged() {
         partitions.onRingChanged();
         sweeps.onRingChanged();
         expiry.startIfSupported();
     }
 
-    /** The cluster has agreed on something within the epoch. */
+    /** Called when the cluster metadata changes without a new epoch. */
     public void onMetadataChanged() {
         partitions.onMetadataChanged();
         expiry.startIfSupported();
     }
 
-    /** A member that may have missed votes is in reach again. */
+    /** Schedules a sweep, because the member may have missed votes. */
     public void onMemberReachable() {
 
         sweeps.scheduleRound();
     }
 
-    /** A round of anti-entropy begins. */
+    /** Called at the start of each anti-entropy round. */
     public void startRepairRound() {
         sweeps.startRound();
     }
 
-    /** What its keys wait for; from any thread. */
+    /**
+     * Counts the keys and partitions that wait for a quorum, a repair or a catch-up. Thread-safe.
+     */
     public StrongStatus status() {
         return new StrongStatus(
                 proposers.waitingKeyCount(),

@@ -42,7 +42,9 @@ final class Sweep {
     private static final int PAGE_REGISTERS = 128;
     private static final long PAGE_BYTES = 256L << 10;
 
-    /** Tombstones whose retention ends one after another cause at most this many sweeps in it. */
+    /**
+     * The maximum number of sweeps per feed retention period that expiring tombstones can trigger.
+     */
     private static final int SWEEPS_PER_RETENTION = 8;
 
     private final ShardContext shard;
@@ -60,7 +62,7 @@ final class Sweep {
     /**
      * The result of a sweep.
      *
-     * @param isComplete false if its epoch has ended meanwhile
+     * @param isComplete false if the epoch changed during the sweep
      * @param unrepairedKeyCount how many keys could not be repaired
      * @param nextSweepMillis when to sweep again for tombstones that a feed retains, by the wall
      *     clock
@@ -68,8 +70,10 @@ final class Sweep {
     record Result(boolean isComplete, int unrepairedKeyCount, long nextSweepMillis) {}
 
     /**
-     * @param state at the shard's epoch: whole, or of a node that has no part
-     * @param isLossAccepted whether an operator has accepted the loss of what cannot be repaired
+     * @param state the partition's state in the shard's epoch; it must be complete, unless this
+     *     node is not a replica
+     * @param isLossAccepted whether an operator has accepted the loss of registers that cannot be
+     *     repaired
      * @param onUnfinishedKey receives the keys that the next sweep has to examine again
      */
     Sweep(
@@ -190,11 +194,13 @@ final class Sweep {
         } else if (isTombstone && !register.voted()) {
             repair(key, false);
         } else {
-            // The others are compared before they drop it, since a proof takes a round trip.
+            // The peers receive this ballot comparison before they purge the tombstone, because a
+            // purge needs an extra round trip. They therefore do not report the key as missing.
             ballots.put(key, register.ballot());
             if (isPurgeable && stored.isOldEnoughToPurge(shard)) {
                 pendingTasks++;
-                // Each request with an id leaves an answer, and the budget would let them pile up.
+                // Every request with an id leaves a stored result. These would pile up if the
+                // budget throttled their purge.
                 if (!stored.holdsRequestResult()) {
                     long _ = shard.budget().spendOnWrite(0);
                 }
@@ -269,7 +275,9 @@ final class Sweep {
                                 onRemoveResult, () -> onRemoveResult.accept(false)));
     }
 
-    /** Judges each again inside the commit, since it may have been voted on after the scan. */
+    /**
+     * Checks each key again inside the commit, because it may have received a vote since the scan.
+     */
     private static boolean remove(StoredAcceptors acceptors, RegisterRows rows, List<Key> keys) {
         StoredPartition storedPartition = StoredPartition.decode(rows.partitionRow());
         PartitionState currentState = storedPartition == null ? null : storedPartition.state();
@@ -291,14 +299,14 @@ final class Sweep {
         return true;
     }
 
-    /** What it found in an epoch that has ended says nothing of the present one. */
+    /** Discards the findings if the epoch has changed, because they may no longer hold. */
     private Result result() {
         return isEpochCurrent()
                 ? new Result(true, unrepairedKeyCount, nextSweepMillis)
                 : new Result(false, 0, Long.MAX_VALUE);
     }
 
-    /** Goes on once all that a page has started is over. */
+    /** Continues with the next page once all tasks of the current page have finished. */
     private void onTaskDone() {
         if (--pendingTasks == 0) {
             scheduleNextPage.accept(shard.budget().spend(0));

@@ -17,23 +17,27 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules sweeps, one partition at a time. A whole partition is swept after a start or a ring
- * change, and daily to detect corruption. Each anti-entropy round sweeps the registers that have
- * changed.
+ * Schedules sweeps, which are repair passes over strong keys, one partition at a time. An entire
+ * partition is swept after a start or a ring change, and daily to detect corruption. Each
+ * anti-entropy round sweeps the registers that have changed.
  */
 final class SweepScheduler {
 
-    /** How long the other replicas are given to start, or to come to an epoch. */
+    /** How long the other replicas are given to start, or to reach a new epoch. */
     static final long START_DELAY_NANOS = 5_000_000_000L;
 
-    /** So often a failed repair is tried again, ever later, before it is left to the rounds. */
+    /**
+     * How often a failed repair is retried with backoff, before it is left to the regular rounds.
+     */
     private static final int MAX_RETRIES = 6;
 
     private static final Backoff RETRY_BACKOFF = new Backoff(START_DELAY_NANOS / 2, Long.MAX_VALUE);
 
     private static final long SCRUB_INTERVAL_NANOS = 86_400_000_000_000L;
 
-    /** The changed keys that a shard remembers: 16 MiB of hashes, and about as much of keys. */
+    /**
+     * Limits the changed keys that a shard tracks: 16 MiB of hashes, and about 16 MiB of full keys.
+     */
     private static final int MAX_HASHES = 1 << 21;
 
     private final ShardContext shard;
@@ -76,9 +80,10 @@ final class SweepScheduler {
                 _ -> new SweepScope(shard.scaleToShardMemory(MAX_HASHES) / partitionIds.size()));
     }
 
-    /** An accepted loss covers the damage that the next sweep finds, and none that comes later. */
+    /** An accepted data loss covers only the corruption that the next sweep finds. */
     void onRingChanged() {
-        // No sweep runs while the ring changes, so an old count would look like a lasting loss.
+        // Resets the counts. No sweep updates them during a ring change, so they would wrongly
+        // suggest permanent data loss.
         unrepairedCounts.clear();
         failureCounts.clear();
         unrepairedKeyCount = 0;
@@ -88,7 +93,10 @@ final class SweepScheduler {
         }
     }
 
-    /** Starts a round before long. */
+    /**
+     * Starts a round after a short random delay. The first scheduled round also starts the daily
+     * scrub timer.
+     */
     void scheduleRound() {
         if (isRoundScheduled || dirtyScopes.isEmpty()) {
             return;
@@ -179,7 +187,7 @@ final class SweepScheduler {
         }
     }
 
-    /** How many keys the last sweeps could not repair; from any thread. */
+    /** The number of keys that the latest sweeps could not repair. Thread-safe. */
     int unrepairedKeyCount() {
         return unrepairedKeyCount;
     }

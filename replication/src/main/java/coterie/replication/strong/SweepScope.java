@@ -22,13 +22,17 @@ final class SweepScope {
     private final int maxHashes;
     private final SortedSet<Key> keys = new TreeSet<>(Scan.ORDER);
 
-    /** With inverted sign bits, so that they sort in unsigned order. Null stands for all. */
+    /**
+     * Stored with inverted sign bits, so that they sort in unsigned order. Null means the entire
+     * partition.
+     */
     private long @Nullable [] hashes = new long[INITIAL_CAPACITY];
 
     private int size;
 
     /**
-     * @param maxHashes with about so many, it covers the whole partition instead
+     * @param maxHashes the approximate number of hashes above which the scope becomes the entire
+     *     partition
      */
     SweepScope(int maxHashes) {
         this.maxHashes = maxHashes;
@@ -38,7 +42,10 @@ final class SweepScope {
         hashes = null;
     }
 
-    /** A hash stands for a whole collection, so its keys are kept as long as there is room. */
+    /**
+     * All keys of a collection share one hash, so they are tracked individually while capacity
+     * allows.
+     */
     void add(Key key) {
         if (Key.isWithinOneCollection(key.bucket(), key.bytes())
                 && (keys.size() < maxHashes / KEY_TO_HASH_SIZE_RATIO || keys.contains(key))) {

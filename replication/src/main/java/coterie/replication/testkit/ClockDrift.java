@@ -7,19 +7,18 @@ package coterie.replication.testkit;
  */
 public record ClockDrift(int driftPpm) {
 
-    /** One that is right. */
     public static final ClockDrift NONE = new ClockDrift(0);
 
     private static final long MILLION = 1_000_000;
 
-    /** How much it shows to have passed. */
+    /** Converts a real duration to the duration that this clock measures. */
     public long toLocalNanos(long realNanos) {
         return realNanos
                 + realNanos / MILLION * driftPpm
                 + realNanos % MILLION * driftPpm / MILLION;
     }
 
-    /** After how long it shows that so much has passed. */
+    /** Converts a duration on this clock to a real duration, rounding up. */
     public long toRealNanos(long localNanos) {
         long rate = MILLION + driftPpm;
         return localNanos / rate * MILLION + (localNanos % rate * MILLION + rate - 1) / rate;

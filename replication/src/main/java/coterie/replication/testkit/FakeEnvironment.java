@@ -27,7 +27,7 @@ public class FakeEnvironment implements Environment, Mailbox {
     private int timersFired;
 
     /**
-     * @param outbox takes each message that the process sends, and its recipient
+     * @param outbox receives each message that the process sends, with its recipient
      */
     public FakeEnvironment(
             VirtualTime time, RandomGenerator random, BiConsumer<NodeId, Message> outbox) {
@@ -36,7 +36,7 @@ public class FakeEnvironment implements Environment, Mailbox {
         this.outbox = outbox;
     }
 
-    /** For code that must not send anything. */
+    /** Creates an environment that fails the test if a message is sent. */
     public FakeEnvironment(VirtualTime time) {
         this(
                 time,
@@ -46,18 +46,18 @@ public class FakeEnvironment implements Environment, Mailbox {
                 });
     }
 
-    /** Sets what the monotonic clock shows at the beginning of time, and its rate. */
+    /** Sets the monotonic clock's reading at virtual time 0, and its drift. */
     public void setClock(long newOriginNanos, ClockDrift newDrift) {
         originNanos = newOriginNanos;
         drift = newDrift;
     }
 
-    /** Holds back all tasks for so long. */
+    /** Defers all tasks until the duration has passed. */
     public void pause(long nanos) {
         pausedUntilNanos = time.nanos() + nanos;
     }
 
-    /** No task runs any more. */
+    /** Permanently stops running tasks. */
     public void crash() {
         isCrashed = true;
     }
@@ -83,7 +83,7 @@ public class FakeEnvironment implements Environment, Mailbox {
         }
     }
 
-    /** The same after a delay, on which the clock's drift has no effect. */
+    /** Calls {@link #run} after a delay, which the clock's drift does not affect. */
     public void runAfter(long delayNanos, Runnable task) {
         time.schedule(delayNanos, () -> run(task));
     }
@@ -143,9 +143,7 @@ public class FakeEnvironment implements Environment, Mailbox {
         return timer;
     }
 
-    /**
-     * Has the timer run when it is due. A simulation overrides this to inject faults of its own.
-     */
+    /** Schedules the timer. A simulation overrides this to inject its own faults. */
     protected void scheduleTimer(long delayNanos, OneShotTimer timer) {
         runAfter(drift.toRealNanos(delayNanos), timer);
     }

@@ -9,7 +9,8 @@ import java.util.TreeSet;
 import java.util.function.LongSupplier;
 
 /**
- * A network in virtual time that delays, reorders, loses and duplicates messages, and partitions.
+ * A network in virtual time that can delay, reorder, lose and duplicate messages, and can be
+ * partitioned.
  */
 public final class Network {
 
@@ -22,7 +23,7 @@ public final class Network {
     private double lossRate;
     private double duplicationRate;
 
-    /** A one-way network partition between two nodes. The reverse direction is a separate cut. */
+    /** One direction between two nodes. The reverse direction is a separate link. */
     private record Link(NodeId from, NodeId to) {}
 
     /** A network that has no delay and no faults until they are set. */
@@ -47,13 +48,18 @@ public final class Network {
         delayNanos = nanos;
     }
 
-    /** Sets the share of messages that are lost, and the share of the rest that arrive twice. */
+    /**
+     * Sets the fraction of messages that are lost, and the fraction of the rest that arrive twice.
+     */
     public void setFaults(double newLossRate, double newDuplicationRate) {
         lossRate = newLossRate;
         duplicationRate = newDuplicationRate;
     }
 
-    /** Runs the arrival later, unless the message is lost. One to the sender itself never is. */
+    /**
+     * Schedules the message's arrival, unless it is lost. A message from a node to itself is never
+     * lost.
+     */
     public void send(NodeId from, NodeId to, Runnable onArrival) {
         if (from.equals(to)) {
             time.schedule(loopbackNanos, onArrival);
@@ -69,17 +75,16 @@ public final class Network {
         }
     }
 
-    /** Draws whether the next message is lost. */
+    /** Randomly decides whether the next message is lost. */
     public boolean shouldDropNext() {
         return random.nextDouble() < lossRate;
     }
 
-    /** Draws how often the next message arrives. */
+    /** Randomly decides whether the next message arrives once or twice. */
     public int nextDeliveryCount() {
         return random.nextDouble() < duplicationRate ? 2 : 1;
     }
 
-    /** Draws how long the next message takes. */
     public long nextDelayNanos() {
         return delayNanos.getAsLong();
     }
@@ -104,7 +109,7 @@ public final class Network {
         }
     }
 
-    /** The two hear each other again. */
+    /** Unblocks both directions between the two nodes. */
     public void reconnect(NodeId first, NodeId second) {
         blockedLinks.remove(new Link(first, second));
         blockedLinks.remove(new Link(second, first));

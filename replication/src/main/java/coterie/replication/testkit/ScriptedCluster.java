@@ -48,7 +48,7 @@ import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 
 /**
- * A test cluster of whole single-shard nodes in virtual time. It has no voters and no leader; the
+ * A test cluster of real single-shard nodes in virtual time. It has no voters and no leader; the
  * test drives each step of a ring change itself.
  *
  * <p>A message takes 1 ms and a sync 2 ms.
@@ -73,7 +73,7 @@ public final class ScriptedCluster {
             StorageSettings.defaults(1).withReserveBytes(0).withMaxHintBytes(1 << 20);
     private ClusterMetadata metadata;
 
-    /** A cluster of so many nodes, all of which run. */
+    /** Creates and starts the nodes, which are named n1, n2 and so on. */
     public ScriptedCluster(int nodes, int partitions) {
         List<Member> members =
                 IntStream.rangeClosed(1, nodes).mapToObj(i -> Member.of(id("n" + i))).toList();
@@ -158,7 +158,7 @@ public final class ScriptedCluster {
         }
     }
 
-    /** Starts a node on the disk that it has, or on an empty one. */
+    /** Starts a node on its existing disk, or on an empty one. */
     public void start(String name) {
         RunningNode running = new RunningNode(id(name));
         runningNodes.values().forEach(other -> other.node.peerListener().onConnected(id(name)));
@@ -166,20 +166,23 @@ public final class ScriptedCluster {
         running.node.start();
     }
 
-    /** Nodes that start from now on split Merkle tree leaves above so many records. */
+    /**
+     * Makes nodes that start after this call split Merkle tree leaves that have more than this many
+     * records.
+     */
     public void splitLeavesAbove(int records) {
         storage = storage.withRecordsPerLeaf(records);
     }
 
-    /** Ends the node in order. */
+    /** Shuts the node down cleanly. */
     public void stop(String name) {
         engine(name).close(() -> {});
         advanceMillis(10);
         crash(name);
     }
 
-    /** What is on the disk of a node, for {@link #restoreDirectory}. */
-    @SuppressWarnings("ArrayRecordComponent") // handed on, compared by nobody
+    /** A copy of a node's data directory, for {@link #restoreDirectory}. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     public record DirectoryCopy(SimulatedDisk disk, byte[] runHistory) {}
 
     public DirectoryCopy copyDirectory(String name) {
@@ -187,13 +190,16 @@ public final class ScriptedCluster {
                 disk(name).copy(), Objects.requireNonNull(runHistories.get(id(name))));
     }
 
-    /** Puts a copy in the place of what a node has that does not run. */
+    /** Replaces a stopped node's data directory with the copy. */
     public void restoreDirectory(String name, DirectoryCopy copy) {
         disks.put(id(name), copy.disk().copy());
         runHistories.put(id(name), copy.runHistory());
     }
 
-    /** Gives a stopped node's files another identity, as copying them one by one does. */
+    /**
+     * Makes a stopped node's files look as if they had been copied, by changing their file system
+     * identity.
+     */
     public void changeFileIdentity(String name) {
         fileIdentities.put(id(name), fileIdentities.getOrDefault(id(name), 1L) + 1);
     }
@@ -206,13 +212,13 @@ public final class ScriptedCluster {
         runningNodes.values().forEach(other -> other.node.peerListener().onDisconnected(id(name)));
     }
 
-    /** Puts an empty disk in the place of that of a node that does not run. */
+    /** Replaces a stopped node's disk with an empty one. */
     public void wipe(String name) {
         disks.remove(id(name));
         runHistories.remove(id(name));
     }
 
-    /** Damages the record, or else the register, that the node holds. */
+    /** Corrupts the node's record of the key, or its register if there is no record. */
     public void corrupt(String name, Key key) {
         if (runningNodes.containsKey(id(name))) {
             runningNode(name).shard.requestFlush();
@@ -221,11 +227,11 @@ public final class ScriptedCluster {
         SimulatedDisk disk = disk(name);
         byte[] row = KeyCodec.recordKey(membership().ring().partitioner().of(key), key);
         if (!disk.corrupt(ShardTable.RECORDS, row) && !disk.corrupt(ShardTable.REGISTERS, row)) {
-            throw new IllegalArgumentException(name + " holds nothing of " + key);
+            throw new IllegalArgumentException(name + " has no record or register for " + key);
         }
     }
 
-    /** From now on nobody hears the node, and it hears nobody. */
+    /** Disconnects the node, and drops all further messages to and from it. */
     public void isolate(String name) {
         isolated.add(id(name));
         runningNodes.values().forEach(other -> other.node.peerListener().onDisconnected(id(name)));
@@ -244,13 +250,16 @@ public final class ScriptedCluster {
         runningNodes.keySet().forEach(runningNode(name).node.peerListener()::onConnected);
     }
 
-    /** From now on a message that arrives is heard only where this is true. */
+    /**
+     * Delivers only the messages that the filter accepts. It receives the recipient and the message
+     * on arrival.
+     */
     public void setMessageFilter(BiPredicate<NodeId, Message> filter) {
         messageFilter = filter;
     }
 
     private RunningNode runningNode(String name) {
-        return Objects.requireNonNull(runningNodes.get(id(name)), name + " does not run");
+        return Objects.requireNonNull(runningNodes.get(id(name)), name + " is not running");
     }
 
     public SimulatedDisk disk(String name) {
@@ -278,7 +287,7 @@ public final class ScriptedCluster {
         time.jumpWallClock(millis);
     }
 
-    /** The cluster agrees on something, and all that run adopt it. */
+    /** Applies a command to the cluster metadata, and passes the result to all running nodes. */
     public void applyMetadata(Command command) {
         CommandResult applied = metadata.apply(command);
         if (applied.rejection() != null) {
@@ -297,7 +306,7 @@ public final class ScriptedCluster {
         beginRingChange(new RingChange.Join(Member.of(id(name))));
     }
 
-    /** The next step of the change is taken, whether or not anybody is ready. */
+    /** Takes the next step of the ring change, whether or not the nodes are ready. */
     public void advanceRingChange() {
         applyMetadata(new Command.Advance(membership().epoch()));
         advanceMillis(1);
@@ -308,14 +317,20 @@ public final class ScriptedCluster {
         advanceMillis(1);
     }
 
-    /** The cluster has heard that the node has dropped what it had to drop. */
+    /**
+     * Records in the metadata that the node has dropped the partitions that it no longer
+     * replicates.
+     */
     public void confirmDropped(String name) {
         Epoch dropEpoch = Objects.requireNonNull(membership().pendingDrops().get(id(name)));
         applyMetadata(new Command.Dropped(id(name), dropEpoch));
         advanceMillis(1);
     }
 
-    /** Every member is told that all have come to this epoch. */
+    /**
+     * Notifies every node that all members have reached the current epoch, so that transfers can
+     * start.
+     */
     public void allowTransfers() {
         runningNodes.values().forEach(running -> running.node.allowFetching(membership().epoch()));
         advanceMillis(1);
@@ -329,7 +344,7 @@ public final class ScriptedCluster {
         return node(name).transfers().getFirst();
     }
 
-    /** How many new replicas are not made yet, at all nodes that run. */
+    /** The number of unfinished incoming transfers on all running nodes. */
     public int fetchesLeft() {
         return runningNodes.keySet().stream()
                 .mapToInt(name -> transferStatus(name.value()).fetchesLeft())
@@ -342,7 +357,7 @@ public final class ScriptedCluster {
                 .sum();
     }
 
-    /** How often something happened at any node. */
+    /** How often the event has occurred on all nodes together. */
     public long count(Event event) {
         return events.stream().filter(event::equals).count();
     }
@@ -360,7 +375,7 @@ public final class ScriptedCluster {
         return sentMessages.senderOf(message);
     }
 
-    /** Stores something at one node alone. */
+    /** Stores a record directly on one node, without replication. */
     public void store(String name, Key key, Siblings siblings, int replicaCount) {
         update(
                 name,
@@ -391,17 +406,17 @@ public final class ScriptedCluster {
         return readLocal(node.value(), key) instanceof RecordLookup.Found;
     }
 
-    /** All that may hold copies of the key by a ring, in their order. */
+    /** The nodes that may replicate the key in the ring, for any N, in preference order. */
     public static List<NodeId> possibleReplicas(Ring ring, Key key) {
         return primaries(ring, key, IncomingReplica.MAX_REPLICAS);
     }
 
-    /** The first n of the preference list of a ring. */
+    /** The first n nodes of the key's preference list. */
     public static List<NodeId> primaries(Ring ring, Key key, int n) {
         return ring.preferenceList(ring.partitioner().of(key), n).primaries();
     }
 
-    /** The ring to which the change in progress leads, or the settled one. */
+    /** The target ring of the change in progress, or the current ring if there is no change. */
     public Ring targetRing() {
         var change = membership().pendingChange();
         return change == null ? membership().ring() : change.targetRing();

@@ -10,7 +10,10 @@ public record Seeds(long first, long last) implements Iterable<Long> {
 
     private static final Pattern RANGE = Pattern.compile("(\\d{1,18})(?:\\.\\.(\\d{1,18}))?");
 
-    /** The seeds of a long test: those of {@code -Dseeds=FIRST..LAST}, or else 1 to the count. */
+    /**
+     * The seeds of a long-running test: the range in {@code -Dseeds=FIRST..LAST}, or by default 1
+     * to {@code count}.
+     */
     public static Seeds fromPropertyOrFirst(long count) {
         return parse(System.getProperty("seeds", "1.." + count));
     }
@@ -29,7 +32,7 @@ public record Seeds(long first, long last) implements Iterable<Long> {
                 "'" + text + "' is not a range of seeds as 1..1000, or one seed");
     }
 
-    /** The seeds that follow these, up to the given one. */
+    /** Returns the range that starts directly after this range, and ends at {@code end}. */
     public Seeds nextRangeEndingAt(long end) {
         return new Seeds(last + 1, end);
     }

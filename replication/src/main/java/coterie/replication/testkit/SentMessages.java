@@ -17,8 +17,8 @@ public final class SentMessages {
         messages.add(new Sent(from, to, message));
     }
 
-    /** Who has said this very message, which was not long ago. */
-    @SuppressWarnings("ReferenceEquality") // two nodes may say the same
+    /** Returns the sender of this message instance. Searches the newest messages first. */
+    @SuppressWarnings("ReferenceEquality") // two nodes may send equal messages
     NodeId senderOf(Message message) {
         return messages.reversed().stream()
                 .filter(sent -> sent.message() == message)
@@ -27,12 +27,10 @@ public final class SentMessages {
                 .from();
     }
 
-    /** What a node said of a kind. */
     public <M extends Message> List<M> sentBy(NodeId from, Class<M> kind) {
         return select(sent -> sent.from().equals(from), kind);
     }
 
-    /** What a node was told of a kind. */
     public <M extends Message> List<M> sentTo(NodeId to, Class<M> kind) {
         return select(sent -> sent.to().equals(to), kind);
     }

@@ -18,29 +18,38 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The workloads of simulated transaction clients. A value consists of its writer's name and a
- * number, and an absent key counts as 0.
+ * The workloads of simulated transaction clients. A value consists of its writer's id and a number,
+ * and an absent key counts as 0.
  */
 public enum TransactionWorkload {
-    /** Transfers between accounts, whose sum stays 0. An account that comes to 0 is deleted. */
+    /**
+     * Transfers between accounts, whose sum stays 0. An account whose balance reaches 0 is deleted.
+     */
     BANK,
-    /** Each of two doctors signs off only while the other is on call, so never both are off. */
+    /**
+     * The classic write skew test: each of two keys may be set only while the other is absent, so
+     * both must never exist together.
+     */
     WRITE_SKEW,
-    /** Any condition and any change, and requests to single keys in between. */
+    /** Random conditions and writes, interleaved with single-key requests. */
     MIXED;
 
-    /** Few, so that clients meet. */
+    /**
+     * Only a few keys, so that clients conflict. The bucket's name, "several", stands for requests
+     * on several keys. It determines where the keys are placed, so changing it changes the run of
+     * every seed.
+     */
     public static final List<Key> KEYS =
             Stream.of("a", "b", "c")
                     .map(keyName -> Key.of("several", keyName.getBytes(UTF_8)))
                     .toList();
 
-    /** Each in turn. */
+    /** Cycles through the workloads as the number increases. */
     public static TransactionWorkload of(long number) {
         return List.of(values()).get(Math.floorMod(number, values().length));
     }
 
-    /** The parts of the next transaction, by the last snapshot. */
+    /** Generates a random transaction from the client's last snapshot. */
     public List<Part> nextTransaction(
             RandomGenerator random, long writerId, Map<Key, Found> snapshot) {
         List<Key> keys = new ArrayList<>(this == WRITE_SKEW ? KEYS.subList(0, 2) : KEYS);
@@ -89,7 +98,7 @@ public enum TransactionWorkload {
                 : new Content("text/plain", (writerId + " " + number).getBytes(UTF_8));
     }
 
-    /** The name of a value's writer, or 0 for no value. */
+    /** The id of a value's writer, or 0 for no value. */
     public static long writerOf(@Nullable Found found) {
         return numberAt(found, 0);
     }
@@ -100,7 +109,7 @@ public enum TransactionWorkload {
                 : Long.parseLong(new String(found.content().bytes(), UTF_8).split(" ", -1)[index]);
     }
 
-    /** Whether a snapshot of all keys may show this. */
+    /** Whether a snapshot of all keys satisfies the workload's invariant. */
     public boolean satisfiesInvariant(Map<Key, Found> values) {
         long sum = values.values().stream().mapToLong(found -> numberAt(found, 1)).sum();
         return switch (this) {

@@ -22,7 +22,7 @@ public final class ElapsedTime {
     /** {@code CLOCK_BOOTTIME}. */
     private static final int LINUX_CLOCK_ID = 7;
 
-    /** {@code CLOCK_MONOTONIC_RAW}, which goes on in sleep there. */
+    /** {@code CLOCK_MONOTONIC_RAW}, which on macOS keeps running during sleep. */
     private static final int MACOS_CLOCK_ID = 4;
 
     private static final int NO_CLOCK_ID = -1;
@@ -32,7 +32,7 @@ public final class ElapsedTime {
     private static final @Nullable MethodHandle CLOCK_GETTIME =
             CLOCK_ID == NO_CLOCK_ID ? null : linkClockGettime();
 
-    /** Where the system writes its {@code timespec}: two numbers, of seconds and nanoseconds. */
+    /** The output buffer for {@code clock_gettime}: seconds and nanoseconds. */
     private static final ThreadLocal<MemorySegment> TIMESPEC =
             ThreadLocal.withInitial(() -> Arena.ofAuto().allocate(ValueLayout.JAVA_LONG, 2));
 
@@ -59,7 +59,7 @@ public final class ElapsedTime {
                 .orElse(null);
     }
 
-    /** In nanoseconds; from any thread. */
+    /** Thread-safe. */
     public static long nanos() {
         if (CLOCK_GETTIME == null) {
             return System.nanoTime();

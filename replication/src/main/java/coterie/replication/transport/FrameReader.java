@@ -12,25 +12,22 @@ import io.vertx.core.buffer.Buffer;
  */
 final class FrameReader {
 
-    /** What a frame's length takes. */
+    /** The size of the length prefix. */
     static final int HEADER_BYTES = Integer.BYTES;
 
     /** The longest frame from a peer that has not passed the handshake yet. */
     static final int HANDSHAKE_LIMIT_BYTES = 4 << 10;
 
-    /** What a reader keeps between frames; more is given back once a long frame is done. */
+    /** A buffer larger than this is released once it is empty. */
     private static final int MAX_RETAINED_BYTES = 64 << 10;
 
     /** Receives the frames. */
     interface FrameHandler {
 
         /**
-         * Takes the next frame.
-         *
-         * @param bytes holds the frame; good until the call returns
-         * @param offset where the frame begins
-         * @param length how many bytes it has, at least 1
-         * @return whether to go on; false once the connection is done for
+         * @param bytes contains the frame; valid only until the call returns
+         * @param length at least 1
+         * @return true to continue reading, or false if the connection is finished
          */
         boolean onFrame(byte[] bytes, int offset, int length) throws MalformedException;
     }
@@ -40,16 +37,16 @@ final class FrameReader {
     private int start;
     private int end;
 
-    /** Sets the longest frame from here on. */
+    /** Sets the maximum length of subsequent frames. */
     void setLimit(int bytes) {
         limitBytes = bytes;
     }
 
     /**
-     * Takes in a chunk and hands over each frame that is complete.
+     * Buffers a chunk, and passes each complete frame to the handler.
      *
-     * @throws MalformedException where a frame is empty or too long, or whatever takes it says so;
-     *     the reader is of no use any more
+     * @throws MalformedException if a frame is empty or too long, or the handler rejects it; the
+     *     reader is then unusable
      */
     void read(Buffer chunk, FrameHandler handler) throws MalformedException {
         append(chunk);
@@ -81,7 +78,6 @@ final class FrameReader {
         }
     }
 
-    /** How much memory is held at the moment. */
     int bufferCapacity() {
         return buffer.length;
     }
@@ -107,7 +103,7 @@ final class FrameReader {
         end += length;
     }
 
-    /** Writes a frame's length before it. */
+    /** Writes a frame's length prefix. */
     static void putLength(byte[] bytes, int offset, int length) {
         bytes[offset] = (byte) (length >>> 24);
         bytes[offset + 1] = (byte) (length >>> 16);

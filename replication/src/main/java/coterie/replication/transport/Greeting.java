@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
  * A node's description of itself in a handshake.
  *
  * @param bootstrapId the cluster's bootstrap id
- * @param node its name
+ * @param node the sender's name
  * @param loopIndex the index of the sending event loop, from 0
- * @param loopCount the number of its event loops
- * @param incarnations those of its storage shards, in the shards' order
- * @param epoch its ring epoch
+ * @param loopCount the number of the sender's event loops
+ * @param incarnations the incarnation of each storage shard, in shard order
+ * @param epoch the sender's ring epoch
  * @param peerAddress its address for peers
  * @param httpAddress its address for clients
  * @param maxFrameBytes the longest frame that it accepts
@@ -50,7 +50,7 @@ record Greeting(
         incarnations = List.copyOf(incarnations);
     }
 
-    /** Of a node that says no more than one of the first version. */
+    /** Creates a greeting without the optional trailing fields. */
     Greeting(
             ClusterId bootstrapId,
             NodeId node,

@@ -63,12 +63,12 @@ final class Handshake {
     /** The peer rejects this node. */
     record RejectedByPeer(RejectionReason reason, String detail) implements Result {}
 
-    /** What this node says when it has opened a connection. */
+    /** The first frame on a connection that this node has opened. */
     Buffer hello(int loopIndex) {
         return encodeGreeting(HandshakeFrame.HELLO, ProtocolVersion.CURRENT, loopIndex);
     }
 
-    /** What it answers to one whom it accepts, with the version that both will speak. */
+    /** The reply to an accepted hello, with the negotiated version. */
     Buffer welcome(Accepted accepted, int loopIndex) {
         return encodeGreeting(HandshakeFrame.WELCOME, accepted.version(), loopIndex);
     }
@@ -94,12 +94,15 @@ final class Handshake {
         return HandshakeFrame.framed(out);
     }
 
-    /** Reads a hello and judges who says it, or reads a request. */
+    /**
+     * Reads and validates the first frame of an incoming connection: a hello, or a non-member's
+     * request.
+     */
     Result readHello(byte[] bytes, int offset, int length) throws MalformedException {
         return read(HandshakeFrame.HELLO, bytes, offset, length);
     }
 
-    /** Reads the answer to this node's hello, which the expected node should have given. */
+    /** Reads the reply to this node's hello, and checks that it comes from the expected node. */
     Result readWelcome(NodeId expected, byte[] bytes, int offset, int length)
             throws MalformedException {
         Result result = read(HandshakeFrame.WELCOME, bytes, offset, length);
@@ -144,7 +147,7 @@ final class Handshake {
                 : validate(readGreeting(in), version);
     }
 
-    /** The version that both sides can speak. */
+    /** Returns the highest version that both sides support. */
     private static ProtocolVersion negotiate(ProtocolVersion remoteVersion) {
         return new ProtocolVersion(
                 remoteVersion.major(),
@@ -158,8 +161,9 @@ final class Handshake {
         if (!greeting.bootstrapId().equals(settings.clusterId())) {
             return rejectOtherCluster(node, greeting.bootstrapId(), settings.clusterId());
         }
-        // Whoever founds alone, and has lost its disk, gets a new id at once. Its own members are
-        // strangers to it then, and are to tell it how far the cluster is.
+        // The cluster id of an unknown node is not checked. If this node was the only initial
+        // member and lost its disk, it has bootstrapped again with a new cluster id, and no longer
+        // knows the other members. It detects that from their higher epoch, in rejectUnknownNode.
         boolean isUnknownNode = peers.get(node) == null && !peers.isFormerMember(node);
         if (remoteCluster != null
                 && localCluster != null
@@ -182,7 +186,8 @@ final class Handshake {
             return rejectUnknownNode(greeting);
         }
         if (!greeting.supports(peers.requiredVersion())) {
-            // It would pass over what is agreed on, the tokens among it.
+            // An older node would ignore parts of the cluster metadata, including the access
+            // tokens.
             return new Rejected(
                     RejectionReason.INCOMPATIBLE_VERSION,
                     "node " + node + " runs an older version, and the cluster's upgrade is final");
@@ -213,9 +218,9 @@ final class Handshake {
     }
 
     /**
-     * Founders that were given different lists would begin with different states, or one of them
-     * belongs elsewhere. Once the cluster has formed, whoever begins again may have been told where
-     * its members are found by now.
+     * Returns a rejection if the lists of initial members differ, and otherwise null. Such nodes
+     * would bootstrap different states, or belong to different clusters. Once the cluster has
+     * formed, a node that starts empty may list the members' current addresses instead.
      */
     private @Nullable Rejected checkInitialMembers(Greeting greeting, boolean hasFormed) {
         Map.Entry<NodeId, HostPort> mismatch =
@@ -248,7 +253,7 @@ final class Handshake {
         return addresses;
     }
 
-    /** Either the other one is no member, or this node has not heard yet that it is. */
+    /** Either the sender is not a member, or this node has not yet learned that it is. */
     private Rejected rejectUnknownNode(Greeting greeting) {
         NodeId node = greeting.node();
         Epoch localEpoch = epoch.get();
@@ -281,7 +286,7 @@ final class Handshake {
             int frameBytes = in.u32();
             if (loopIndex >= loopCount || frameBytes < FrameReader.HANDSHAKE_LIMIT_BYTES) {
                 throw new MalformedException(
-                        "loop "
+                        "invalid loop index or frame limit: loop "
                                 + loopIndex
                                 + " of "
                                 + loopCount
@@ -316,7 +321,7 @@ final class Handshake {
     private static List<Long> readIncarnations(Input in) throws MalformedException {
         int count = in.count(Long.BYTES);
         if (count > ShardMap.MAX_SHARDS) {
-            throw new MalformedException(count + " shards");
+            throw new MalformedException("too many shards: " + count);
         }
         List<Long> shardIncarnations = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {

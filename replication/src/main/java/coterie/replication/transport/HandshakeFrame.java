@@ -21,7 +21,6 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
     static final int REQUEST = 4;
     static final int RESPONSE = 5;
 
-    /** How many bytes it has, apart from what follows by kind. */
     static final int HEADER_BYTES = 9;
 
     private static final int MAGIC = 0x436F7465; // "Cote"
@@ -29,7 +28,6 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
     /** The longest detail of a rejection. */
     private static final int MAX_DETAIL_LENGTH = 500;
 
-    /** Writes the beginning of a frame. */
     static Output writeHeader(int kind, ProtocolVersion version) {
         Output out = new Output();
         out.u32(MAGIC);
@@ -39,7 +37,7 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
         return out;
     }
 
-    /** Whether the bytes begin as a frame of a handshake does; no message begins so. */
+    /** Whether the bytes start with the magic number, which no message does. */
     static boolean isHandshake(byte[] bytes, int offset, int length) {
         return length >= Integer.BYTES
                 && bytes[offset] == (byte) (MAGIC >>> 24)
@@ -48,7 +46,7 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
                 && bytes[offset + 3] == (byte) MAGIC;
     }
 
-    /** Reads the beginning of a frame. */
+    /** Reads a frame's header. */
     static HandshakeFrame read(Input in) throws MalformedException {
         if (in.u32() != MAGIC) {
             throw new MalformedException("it does not start with the protocol's magic number");
@@ -56,7 +54,7 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
         return new HandshakeFrame(in.u8(), new ProtocolVersion(in.u16(), in.u16()));
     }
 
-    /** What either side says when it will not talk to the other. */
+    /** The frame with which either side rejects the connection. */
     static Buffer rejection(RejectionReason reason, String detail) {
         Output out = writeHeader(REJECTION, ProtocolVersion.CURRENT);
         out.u8(reason.code());
@@ -64,17 +62,17 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
         return framed(out);
     }
 
-    /** Reads why the other side will not talk, after the beginning of its rejection. */
+    /** Reads the body of a rejection frame, after its header. */
     static Handshake.RejectedByPeer readRejection(Input in) throws MalformedException {
         return new Handshake.RejectedByPeer(RejectionReason.of(in.u8()), in.text());
     }
 
-    /** What was written, with its length before it. */
+    /** Returns the output with a length prefix. */
     static Buffer framed(Output out) {
         return framed(out.array(), out.size());
     }
 
-    /** A frame around the first bytes of an array. */
+    /** Returns the first {@code length} bytes with a length prefix. */
     static Buffer framed(byte[] bytes, int length) {
         return Buffer.buffer(FrameReader.HEADER_BYTES + length)
                 .appendInt(length)

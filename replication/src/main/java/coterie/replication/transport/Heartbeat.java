@@ -9,16 +9,15 @@ import org.jspecify.annotations.Nullable;
  * connection after {@value #MAX_SILENT_INTERVALS} intervals of silence. Used on one event loop
  * only.
  *
- * <p>TCP takes minutes to notice a dead machine or a cut cable, and then retries with growing
+ * <p>TCP takes minutes to notice a dead machine or a broken link, and then retries with growing
  * delays. A new connection works as soon as the network does. Both sides send heartbeats
  * unprompted, so a long frame in one direction does not delay the other.
  */
 final class Heartbeat {
 
-    /** The first byte of such a frame, which no message has. */
+    /** The first byte of a heartbeat frame. No message starts with it. */
     static final int KIND = 0;
 
-    /** So many intervals may pass in silence. */
     static final int MAX_SILENT_INTERVALS = 5;
 
     private final ShardLoop loop;
@@ -29,10 +28,9 @@ final class Heartbeat {
     private @Nullable Timer timer;
 
     /**
-     * A watch that has yet to be started.
+     * Creates a monitor that is not yet started.
      *
-     * @param sendHeartbeat sends a heartbeat
-     * @param onTimeout gives the connection up
+     * @param onTimeout closes the connection
      */
     Heartbeat(ShardLoop loop, Duration interval, Runnable sendHeartbeat, Runnable onTimeout) {
         this.loop = loop;
@@ -64,7 +62,6 @@ final class Heartbeat {
         }
     }
 
-    /** Something came from the other side. */
     void onBytesReceived() {
         silentIntervals = 0;
     }

@@ -26,7 +26,7 @@ final class IncomingConnection {
 
     private static final byte[] HEARTBEAT = {Heartbeat.KIND};
 
-    /** How much of an answer is with the socket at a time. */
+    /** A response is written to the socket in chunks of this size, one at a time. */
     private static final int RESPONSE_CHUNK_BYTES = 256 << 10;
 
     private enum State {
@@ -65,7 +65,7 @@ final class IncomingConnection {
                         this::close);
     }
 
-    /** Begins to listen; the task is run once the connection is gone. */
+    /** Starts reading from the socket. */
     void open(Consumer<IncomingConnection> onClosed) {
         Duration timeout = transport.limits().handshakeTimeout();
         rejectAfter(
@@ -90,28 +90,26 @@ final class IncomingConnection {
         }
     }
 
-    /** Whether it is not known yet who is there, and why. */
     boolean isAwaitingHandshake() {
         return state == State.AWAITING_HANDSHAKE;
     }
 
-    /** Whether it comes from one that is no peer any more, or not at the same address. */
+    /** Whether the peer is no longer a member, or has moved to another address. */
     boolean isPeerRetired() {
         return remotePeer != null && remotePeer.isRetired();
     }
 
-    /** Turns the peer away before it says anything. */
+    /** Rejects the connection without reading its handshake. */
     void rejectAsOverloaded(String detail) {
         reject(RejectionReason.OVERLOADED, detail);
     }
 
-    /** Closes, from this side. */
     void close() {
         markClosed();
         var _ = socket.close();
     }
 
-    /** Closes as a dying process would. */
+    /** Resets the connection, as a process crash would. */
     void abort() {
         markClosed();
         Sockets.reset(socket);
@@ -172,9 +170,9 @@ final class IncomingConnection {
         if (state == State.AWAITING_HANDSHAKE) {
             onFirstFrame(bytes, offset, length);
         } else if (peer == null) {
-            throw new MalformedException("a frame after a join request");
+            throw new MalformedException("unexpected frame after a join request");
         } else if (HandshakeFrame.isHandshake(bytes, offset, length)) {
-            throw new MalformedException("a handshake after the handshake");
+            throw new MalformedException("handshake frame on an established connection");
         } else if (!Heartbeat.isHeartbeat(bytes, offset)) {
             transport.counters().framesIn.increment();
             dispatch(peer, MessageCodec.decode(bytes, offset, length));
@@ -198,7 +196,8 @@ final class IncomingConnection {
             case Handshake.Accepted accepted -> {
                 Peer peer = transport.peers().get(accepted.greeting().node());
                 if (peer == null) {
-                    // It went while it was judged; it hears why when it comes again.
+                    // The peer was removed during the handshake. It will get a proper rejection
+                    // when it reconnects.
                     close();
                 } else {
                     acceptPeer(peer, accepted);
@@ -223,7 +222,10 @@ final class IncomingConnection {
         peer.retryConnections();
     }
 
-    /** What it says; where it listens everywhere, and names no address, the one it comes from. */
+    /**
+     * Returns the advertised address. A wildcard host is replaced with the connection's remote
+     * host.
+     */
     private HostPort addressOf(Greeting peerGreeting) {
         HostPort advertised = peerGreeting.peerAddress();
         String remote = socket.remoteAddress().hostAddress();
@@ -251,7 +253,7 @@ final class IncomingConnection {
             Consumer<byte[]> onResponse =
                     response -> loop.execute(() -> respond(request.version(), response));
             String remote = String.valueOf(socket.remoteAddress());
-            // As a task of the loop's, so that what the listener throws stops the node.
+            // Runs as a shard task, so that an exception from the listener stops the node.
             loop.execute(
                     () -> listener.onRequest(request.request().getBytes(), remote, onResponse));
         }
@@ -275,7 +277,7 @@ final class IncomingConnection {
         }
     }
 
-    /** Writes the frame from there on, piece by piece, and closes. */
+    /** Writes the rest of the frame in chunks, and then closes the connection. */
     private void writeResponseFrom(Buffer frame, int offset) {
         if (state != State.WRITING_RESPONSE) {
             return;
@@ -299,7 +301,8 @@ final class IncomingConnection {
                 .rejectionLog()
                 .log(String.valueOf(socket.remoteAddress().hostAddress()), reason, detail);
         if (state == State.WRITING_RESPONSE) {
-            // Half of the answer is out, and the rest would wait for ever.
+            // Part of the response is already written, and a graceful close could wait forever for
+            // the rest.
             abort();
         } else {
             write(HandshakeFrame.rejection(reason, detail));

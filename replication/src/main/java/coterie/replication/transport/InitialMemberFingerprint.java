@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  */
 record InitialMemberFingerprint(List<Integer> addressHashes) {
 
-    /** The node does not know. */
     static final InitialMemberFingerprint UNKNOWN = new InitialMemberFingerprint(List.of());
 
     private static final int HASH_MASK = 0xFFFF;
@@ -60,7 +59,10 @@ record InitialMemberFingerprint(List<Integer> addressHashes) {
         return new InitialMemberFingerprint(addressHashes);
     }
 
-    /** The first founder that these find elsewhere than the list says, or null if there is none. */
+    /**
+     * Returns the first member whose address does not match this fingerprint. Returns null if all
+     * match, or if the numbers of members differ.
+     */
     Map.@Nullable Entry<NodeId, HostPort> firstDifference(
             SortedMap<NodeId, HostPort> initialMembers) {
         if (addressHashes.size() != initialMembers.size()) {

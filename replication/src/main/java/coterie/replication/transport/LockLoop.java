@@ -17,7 +17,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
-/** The event loop on which a node's locks are seen to. Requests come from any thread. */
+/** The event loop that executes a node's lock requests. Requests may come from any thread. */
 public final class LockLoop {
 
     private final EventLoop loop;
@@ -28,7 +28,7 @@ public final class LockLoop {
         this.locks = new Locks(new Port(loop, keys));
     }
 
-    /** As {@link Locks#request}; the two functions are called on the loop. */
+    /** See {@link Locks#request}. Both callbacks run on the event loop. */
     public void request(
             LockRequest request,
             long timeoutNanos,
@@ -48,7 +48,10 @@ public final class LockLoop {
             this.keys = keys;
         }
 
-        /** Where it stands still while the machine sleeps, others only wait longer for a lock. */
+        /**
+         * This clock may stop while the machine is suspended, which is safe: locks only expire
+         * later.
+         */
         @Override
         public long nanos() {
             return System.nanoTime();

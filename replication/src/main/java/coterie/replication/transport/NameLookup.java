@@ -42,7 +42,10 @@ public final class NameLookup {
         Security.setProperty("networkaddress.cache.negative.ttl", "0");
     }
 
-    /** Returns the place with an IP address as its host. A lookup completes on the context. */
+    /**
+     * Returns the endpoint with its host resolved to an IP address. A lookup completes on the given
+     * context.
+     */
     public Future<HostPort> resolve(HostPort endpoint, Context context) {
         String host = endpoint.host();
         if (NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host)) {

@@ -57,9 +57,9 @@ public final class NonMemberCall {
         }
 
         /**
-         * Why the other side rejected to answer; null where it did not say so, but could not be
-         * reached, was silent, or answered nonsense. Of {@link RejectionReason#OVERLOADED} it is
-         * sure that nobody heard the request.
+         * Why the member rejected the request, or null if it was unreachable, timed out or sent an
+         * invalid response. {@link RejectionReason#OVERLOADED} guarantees that the request was not
+         * processed.
          */
         public @Nullable RejectionReason rejection() {
             return rejection;
@@ -67,13 +67,13 @@ public final class NonMemberCall {
     }
 
     /**
-     * Asks. From any thread; the future ends on an event loop.
+     * Sends the request. May be called from any thread; the future completes on an event loop.
      *
      * @param address the peer address of a member
      * @param request at most {@link NonMemberListener#MAX_REQUEST_BYTES}
-     * @param timeout how long all of it may take, from 1 ms on
-     * @return the answer; fails with a {@link Failure}
-     * @throws IllegalArgumentException where the request is too long, or the time too short
+     * @param timeout the timeout of the entire call, at least 1 ms
+     * @return the response; fails with a {@link Failure}
+     * @throws IllegalArgumentException if the request is too long, or the timeout too short
      */
     public static Future<byte[]> send(
             Vertx vertx,
@@ -83,14 +83,14 @@ public final class NonMemberCall {
             Duration timeout) {
         if (request.length > NonMemberFrame.MAX_REQUEST_BYTES) {
             throw new IllegalArgumentException(
-                    "a question of "
+                    "request too large: "
                             + request.length
                             + " bytes; "
                             + NonMemberFrame.MAX_REQUEST_BYTES
                             + " are allowed");
         }
         if (timeout.toMillis() < 1) {
-            throw new IllegalArgumentException("a time-out of " + timeout);
+            throw new IllegalArgumentException("timeout must be at least 1 ms: " + timeout);
         }
         NonMemberCall call = new NonMemberCall(vertx, authenticator, address, timeout);
         Context context = ((VertxInternal) vertx).createEventLoopContext();

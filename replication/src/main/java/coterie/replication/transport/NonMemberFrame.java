@@ -12,16 +12,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class NonMemberFrame {
 
-    /** What a frame has besides the bytes that it brings: its beginning, and their length. */
+    /** The space reserved in a frame for the header and the payload length. */
     private static final int OVERHEAD_BYTES = 16;
 
-    /** The longest request, in bytes: it must fit where a hello is expected. */
+    /** A request replaces the hello, so it must fit within the handshake's frame limit. */
     static final int MAX_REQUEST_BYTES = FrameReader.HANDSHAKE_LIMIT_BYTES - OVERHEAD_BYTES;
 
-    /** The longest answer, in bytes. */
     static final int MAX_RESPONSE_BYTES = 8 << 20;
 
-    /** The longest frame with an answer, in bytes. */
     static final int MAX_RESPONSE_FRAME_BYTES = MAX_RESPONSE_BYTES + OVERHEAD_BYTES;
 
     private NonMemberFrame() {}
@@ -41,7 +39,7 @@ final class NonMemberFrame {
         return HandshakeFrame.framed(out);
     }
 
-    /** Reads the bytes of a request or an answer, after the beginning of its frame. */
+    /** Reads the payload of a request or response, after the frame's header. */
     static byte[] readPayload(Input in) throws MalformedException {
         return in.bytes(in.count(1));
     }
@@ -49,7 +47,6 @@ final class NonMemberFrame {
     /** A response or a rejection. */
     record Reply(@Nullable Buffer response, Handshake.@Nullable RejectedByPeer rejection) {}
 
-    /** Reads what came back. */
     static Reply readReply(byte[] bytes, int offset, int length) throws MalformedException {
         Input in = new Input(bytes, offset, length);
         HandshakeFrame frame = HandshakeFrame.read(in);
@@ -59,7 +56,10 @@ final class NonMemberFrame {
         if (frame.kind() != HandshakeFrame.RESPONSE
                 || !frame.version().isCompatibleWith(ProtocolVersion.CURRENT)) {
             throw new MalformedException(
-                    "a frame of kind " + frame.kind() + " and protocol " + frame.version());
+                    "unexpected frame of kind "
+                            + frame.kind()
+                            + " and protocol "
+                            + frame.version());
         }
         return new Reply(Buffer.buffer(readPayload(in)), null);
     }

@@ -10,23 +10,20 @@ import java.util.function.Consumer;
 @FunctionalInterface
 public interface NonMemberListener {
 
-    /** The longest request, in bytes. */
     int MAX_REQUEST_BYTES = NonMemberFrame.MAX_REQUEST_BYTES;
 
-    /** The longest answer, in bytes. */
     int MAX_RESPONSE_BYTES = NonMemberFrame.MAX_RESPONSE_BYTES;
 
     /**
-     * A stranger asks. Called as a task of any of the shards' loops; it must not tarry. What it
-     * throws stops the node, as whatever a task throws does; a request that makes no sense is to be
-     * expected, and wants an answer that says so.
+     * Handles a request. Runs on any shard's event loop, and must not block. An exception stops the
+     * node, so an invalid request must get an error response instead.
      *
-     * @param request what it asks, at most {@link #MAX_REQUEST_BYTES}
-     * @param remoteAddress where it asks from, for the log
-     * @param onResponse takes the answer, at most {@link #MAX_RESPONSE_BYTES}, on any thread, then
-     *     or later. Only the first one counts, and only within {@link
-     *     PeerSettings.Limits#responseTimeout()}; after that, and once the stranger has hung up, it
-     *     is thrown away. Where it is longer the stranger is rejected
+     * @param request at most {@link #MAX_REQUEST_BYTES}
+     * @param remoteAddress the caller's address, for logging
+     * @param onResponse sends the response, and may be called later and from any thread. Only the
+     *     first call counts. It is ignored after {@link PeerSettings.Limits#responseTimeout()}, or
+     *     if the caller has disconnected. A response longer than {@link #MAX_RESPONSE_BYTES} is
+     *     replaced with a rejection.
      */
     void onRequest(byte[] request, String remoteAddress, Consumer<byte[]> onResponse);
 }

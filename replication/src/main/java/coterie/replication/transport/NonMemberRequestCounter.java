@@ -6,15 +6,11 @@ package coterie.replication.transport;
  */
 final class NonMemberRequestCounter {
 
-    /**
-     * The most at once; whoever comes beyond them is rejected as {@link
-     * RejectionReason#OVERLOADED}.
-     */
+    /** Further requests are rejected as {@link RejectionReason#OVERLOADED}. */
     static final int MAX_IN_PROGRESS = 16;
 
     private int inProgressCount;
 
-    /** Takes one more, if there is room. */
     boolean tryAcquire() {
         if (inProgressCount == MAX_IN_PROGRESS) {
             return false;
@@ -23,7 +19,6 @@ final class NonMemberRequestCounter {
         return true;
     }
 
-    /** One of them is over. */
     void release() {
         inProgressCount--;
     }

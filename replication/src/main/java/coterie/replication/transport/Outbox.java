@@ -8,20 +8,20 @@ import io.vertx.core.internal.net.NetSocketInternal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The send queue of one connection. It batches all frames added in one turn of the event loop into
- * one write. Used on its loop only.
+ * The send queue of one connection. It batches all frames added in one iteration of the event loop
+ * into one write. Used on its loop only.
  *
- * <p>The first frame of a turn queues a flush task behind the turn's other tasks, so requests that
- * arrived in one read are answered in one system call. The socket holds at most {@link
+ * <p>The first frame of an iteration queues a flush task behind the other tasks, so the replies to
+ * requests that arrived in one read are sent in one system call. The socket holds at most {@link
  * #WINDOW_BYTES} at a time, because its buffers are off-heap. A frame within that window is copied
- * there immediately, and the rest wait here.
+ * off-heap immediately, and the rest wait in a backlog on the heap.
  */
 final class Outbox {
 
-    /** The most bytes that are with the socket at a time. */
+    /** The maximum number of bytes in unfinished socket writes. */
     static final int WINDOW_BYTES = 1 << 20;
 
-    /** What is kept of the memory for waiting once it is empty. */
+    /** A backlog buffer larger than this is released once it is empty. */
     private static final int MAX_RETAINED_BYTES = 256 << 10;
 
     private static final int INITIAL_BUFFER_BYTES = 4 << 10;
@@ -33,7 +33,10 @@ final class Outbox {
     private final int limitBytes;
     private final TransportCounters counters;
 
-    /** This turn's frames that count as with the socket already; all that wait come after them. */
+    /**
+     * The frames for the next write. They already count as in flight, and precede all frames in the
+     * backlog.
+     */
     private @Nullable ByteBuf batch;
 
     private byte[] backlog = new byte[INITIAL_BUFFER_BYTES];
@@ -53,7 +56,7 @@ final class Outbox {
         this.counters = counters;
     }
 
-    /** From now on frames are written to the socket, those that wait first. */
+    /** Starts writing to the socket, beginning with the backlog. */
     void open(NetSocketInternal newSocket, int peerFrameLimitBytes) {
         socket = newSocket;
         inFlightBytes = 0;
@@ -61,7 +64,7 @@ final class Outbox {
         flushLater();
     }
 
-    /** Forgets the socket and all that waits. */
+    /** Detaches the socket, and discards all queued frames. */
     void clear() {
         socket = null;
         ReferenceCountUtil.release(batch);
@@ -74,8 +77,8 @@ final class Outbox {
     }
 
     /**
-     * Adds a frame with the message; false where there is no room for it, or the peer takes none so
-     * long.
+     * Queues the message. Returns false if the queue is full, or the message exceeds the peer's
+     * frame limit.
      */
     boolean add(Message message) {
         Output encoded = loop.encode(message);
@@ -102,7 +105,7 @@ final class Outbox {
                 > limitBytes;
     }
 
-    /** Adds a heartbeat, unless a message has shown the same since the last one, or will. */
+    /** Queues a heartbeat, unless a message was sent in this interval or is still being written. */
     void addHeartbeat() {
         if (!hasSentSinceHeartbeat && start == end && inFlightBytes == 0) {
             append(HEARTBEAT, HEARTBEAT.length);
@@ -111,7 +114,9 @@ final class Outbox {
         hasSentSinceHeartbeat = false;
     }
 
-    /** Hands the socket everything at once, as the last thing before it is closed. */
+    /**
+     * Writes all queued frames regardless of the window. Called just before the socket is closed.
+     */
     void writeAll() {
         writeBatch(end - start);
     }
@@ -170,7 +175,7 @@ final class Outbox {
         writeBatch(Math.min(WINDOW_BYTES - inFlightBytes, end - start));
     }
 
-    /** Writes what is ready, and so many of the bytes that wait. */
+    /** Writes the batch, followed by the given number of bytes from the backlog. */
     private void writeBatch(int backlogBytes) {
         NetSocketInternal activeSocket = socket;
         if (activeSocket == null) {

@@ -31,14 +31,14 @@ final class OutgoingConnection {
     private static final Logger LOG = LoggerFactory.getLogger(OutgoingConnection.class);
 
     /**
-     * How often it may be opened again, to come to the loop of the peer's that has the same
-     * partitions.
+     * How often the connection may be reopened in order to reach the peer's event loop that owns
+     * the same partitions.
      */
     static final int MAX_REDIALS = 16;
 
     /**
-     * The longest pause before another draw. The peer deals connections to its loops in turn, so
-     * loops that drew in step would get each other's every time.
+     * Redials pause for a random time. The peer assigns connections to its loops round-robin, so
+     * loops that redial in lockstep would always reach the wrong loop.
      */
     private static final long MAX_REDIAL_PAUSE_NANOS = 4_000_000;
 
@@ -90,7 +90,7 @@ final class OutgoingConnection {
         return peer;
     }
 
-    /** Sends the message, or lets it wait for the connection; false if it was dropped. */
+    /** Sends the message, or queues it while connecting. Returns false if it was dropped. */
     boolean send(Message message) {
         if (state == State.IDLE) {
             open();
@@ -102,7 +102,10 @@ final class OutgoingConnection {
         return outbox.isCongested();
     }
 
-    /** Makes sure that the connection stands, or that an attempt is in progress. */
+    /**
+     * Starts connecting, unless the connection is established, being established or permanently
+     * closed.
+     */
     void open() {
         if (state == State.IDLE || state == State.BACKING_OFF) {
             cancelTimer();
@@ -117,7 +120,7 @@ final class OutgoingConnection {
         dial();
     }
 
-    /** Further draws reuse the address, or a slow resolver would delay each of them. */
+    /** Redials reuse the resolved address, because a slow resolver would delay each of them. */
     private void dial() {
         loop.context()
                 .runOnContext(_ ->
@@ -132,14 +135,14 @@ final class OutgoingConnection {
                                                                 + failure.getMessage())));
     }
 
-    /** Tries again at once, where it waited to do so later. */
+    /** Reconnects immediately if the connection is backing off. */
     void retry() {
         if (state == State.BACKING_OFF) {
             open();
         }
     }
 
-    /** Writes what waits, then closes permanently. */
+    /** Writes the queued messages, then closes permanently. */
     Future<Void> close() {
         NetSocketInternal activeSocket = socket;
         outbox.writeAll();
@@ -147,7 +150,7 @@ final class OutgoingConnection {
         return activeSocket == null ? Future.succeededFuture() : activeSocket.close();
     }
 
-    /** Closes permanently, and loses whatever has not arrived. */
+    /** Closes permanently, and discards undelivered messages. */
     Future<Void> abort() {
         NetSocketInternal activeSocket = socket;
         markClosed();
@@ -216,8 +219,8 @@ final class OutgoingConnection {
     }
 
     /**
-     * Takes the answer to the handshake. What follows it are heartbeats, and whatever a later
-     * version may say.
+     * Handles the reply to the hello. Later frames are ignored: they are heartbeats, or come from a
+     * newer protocol version.
      */
     private boolean onFrame(NetSocketInternal source, byte[] bytes, int offset, int length)
             throws MalformedException {
@@ -232,7 +235,8 @@ final class OutgoingConnection {
                         onEstablished(source, accepted.greeting());
                     }
                 }
-                case Handshake.NonMemberRequest _ -> throw new MalformedException("a question");
+                case Handshake.NonMemberRequest _ ->
+                        throw new MalformedException("expected a welcome frame, but got a request");
                 case Handshake.Rejected rejected -> {
                     transport.counters().countRejection(rejected.reason());
                     disconnectAndRetry("refused: " + rejected.detail());
@@ -247,8 +251,8 @@ final class OutgoingConnection {
     }
 
     /*
-     * A former member stays one, so to knock again by itself would only make noise. Should the peer
-     * have been wrong, it will connect to this node, and that sign of life makes it try again.
+     * Stops retrying if this node is rejected as a former member, because removal is permanent. If
+     * the peer was wrong, it will connect to this node, which triggers a retry.
      */
     private void onRejectedByPeer(Handshake.RejectedByPeer rejected) {
         disconnectAndRetry("it rejects this node: " + rejected.detail(), rejected);
@@ -258,9 +262,9 @@ final class OutgoingConnection {
     }
 
     /*
-     * Nodes with equally many shards have a partition in shards of one number. A connection that
-     * comes to the same loop on both sides spares each message a change of threads; which loop
-     * accepts it is the peer's lot, so it is drawn again.
+     * Nodes with the same number of shards assign a partition to the same shard index. Connecting
+     * loops with the same index therefore saves a thread switch per message. The caller cannot
+     * choose which loop accepts the connection, so it redials on a mismatch.
      */
     private boolean isOnMismatchedLoop(Greeting greeting) {
         return loop.index() % greeting.loopCount() != greeting.loopIndex();
@@ -319,7 +323,7 @@ final class OutgoingConnection {
         } else {
             peer.onConnectFailed(attemptedAddress, rejection);
         }
-        // The same trouble at each retry is worth one line, not one a second.
+        // Logs a recurring problem once, not at every retry.
         if (!problem.equals(lastProblem)) {
             LOG.info("{} at {}: {}", peer.id(), attemptedAddress, problem);
             lastProblem = problem;

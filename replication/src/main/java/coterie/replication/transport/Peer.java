@@ -11,11 +11,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection state of another member, shared by all event loops. It binds the member's name to
- * one process.
+ * The connection state of another member, shared by all event loops. Only one process at a time may
+ * be connected under the member's name.
  *
- * <p>Connections use the address in the cluster metadata. If the member was heard from another
- * address, or another was configured at this node's start, the two are tried alternately until it
+ * <p>Connections use the address in the cluster metadata. If the member has announced a different
+ * address, or one was configured at this node's start, the two are tried alternately until it
  * responds.
  *
  * <p>Thread-safe. The listener is called under this object's lock, so that "connected" and
@@ -52,15 +52,14 @@ final class Peer {
         return id;
     }
 
-    /** Where it is looked for next. */
+    /** The address for the next connection attempt. */
     synchronized HostPort address() {
         return usesAlternateAddress && alternateAddress != null ? alternateAddress : address;
     }
 
     /**
-     * It may be found at this address, too.
-     *
-     * @param isAdvertisedByPeer whether it says so itself, so that it is looked for there first
+     * @param isAdvertisedByPeer whether the peer itself announced the address, in which case it is
+     *     tried first
      */
     synchronized void setAlternateAddress(HostPort candidate, boolean isAdvertisedByPeer) {
         if (!candidate.equals(address) && !candidate.equals(alternateAddress)) {
@@ -70,8 +69,8 @@ final class Peer {
     }
 
     /**
-     * Whether it is still the peer that it was, now that this address is agreed on: it is if it was
-     * found there already.
+     * Returns whether this peer is not retired, and the address in the cluster metadata is its main
+     * or alternate address. A matching alternate address becomes the main address.
      */
     synchronized boolean confirmAddress(@Nullable HostPort metadataAddress) {
         if (metadataAddress != null && metadataAddress.equals(alternateAddress)) {
@@ -81,20 +80,18 @@ final class Peer {
         return !retired && address.equals(metadataAddress);
     }
 
-    /** It has opened a connection to this node, as the process that it says it is. */
     synchronized void onIncomingOpened(Greeting peerGreeting) {
         incomingConnectionsByRunId.merge(peerGreeting.runId(), 1, Integer::sum);
     }
 
-    /** Such a connection is gone. */
     synchronized void onIncomingClosed(Greeting peerGreeting) {
         incomingConnectionsByRunId.computeIfPresent(
                 peerGreeting.runId(), (_, count) -> count == 1 ? null : count - 1);
     }
 
     /**
-     * Whether a connection stands to or from another process of this name. A life of 0 is that of a
-     * process that does not say which it is.
+     * Whether a connection is open to or from a different process with this node name. A run id of
+     * 0 is unknown, and never conflicts.
      */
     synchronized boolean isConnectedToOtherRun(long runId) {
         return runId != 0
@@ -108,16 +105,17 @@ final class Peer {
     }
 
     /**
-     * Has the task called, from any thread, whenever there is a sign of life, so that no connection
-     * sleeps through it.
+     * Registers a task that ends a connection's backoff. It runs, on any thread, whenever the peer
+     * is seen to be up.
      */
     synchronized void addRetryTask(Runnable retry) {
         retryTasks.add(retry);
     }
 
     /**
-     * It is no peer any more, or not at this address. The listener hears that it is gone, and then
-     * nothing more of this one; whoever holds a connection closes it.
+     * Invalidates this object, because the peer has left the cluster or changed its address. The
+     * listener is notified of the disconnection, and gets no further events from this object. The
+     * event loops close their own connections.
      */
     synchronized void retire() {
         if (!retired && state != ConnectionState.UNREACHABLE) {
@@ -131,7 +129,7 @@ final class Peer {
         return retired;
     }
 
-    /** One more connection passed the handshake. */
+    /** Called when an outgoing connection has passed the handshake. */
     synchronized void onOutgoingOpened(Greeting peerGreeting) {
         if (retired) {
             return;
@@ -146,16 +144,13 @@ final class Peer {
         }
     }
 
-    /** One of those connections is gone. */
     synchronized void onOutgoingClosed() {
         outgoingConnections--;
         markUnreachableIfDisconnected();
     }
 
     /**
-     * An attempt to connect there came to nothing.
-     *
-     * @param peerRejection what the peer said, if it will not talk to this node
+     * @param peerRejection the peer's rejection, or null if the attempt failed for another reason
      */
     synchronized void onConnectFailed(
             HostPort attemptedAddress, Handshake.@Nullable RejectedByPeer peerRejection) {
@@ -178,14 +173,13 @@ final class Peer {
         }
     }
 
-    /** It has said something. */
     void onMessage(Message message) {
         if (!retired) {
             peers.notifyReceived(id, message);
         }
     }
 
-    /** The peer has shown that it is there. */
+    /** Called when the peer is seen to be up. */
     synchronized void retryConnections() {
         if (!retired) {
             retryTasks.forEach(Runnable::run);

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerAuthenticator {
 
-    /** Lets everybody in. */
+    /** Accepts every connection without authentication. */
     public static final PeerAuthenticator NONE =
             new PeerAuthenticator(null, List.of(), Rollout.REQUIRE);
 
@@ -50,9 +50,9 @@ public final class PeerAuthenticator {
      * restart.
      */
     public enum Rollout {
-        /** Accepts both, and gives the weaker one. */
+        /** Accepts the weaker and the stronger credential, and presents the weaker one. */
         ACCEPT,
-        /** Accepts both, and gives the stronger one. */
+        /** Accepts the weaker and the stronger credential, and presents the stronger one. */
         PREFER,
         REQUIRE
     }
@@ -66,7 +66,10 @@ public final class PeerAuthenticator {
     /** The two ends of mutual TLS. */
     public record Tls(SslContext serverContext, SslContext clientContext) {
 
-        /** Host names are not checked: nodes move, and {@link #matchesNodeId} checks their ids. */
+        /**
+         * Host names are not checked, because nodes move. {@link #matchesNodeId} checks their ids
+         * instead.
+         */
         public static Tls of(
                 KeyManagerFactory keys, TrustManagerFactory trust, List<String> protocols)
                 throws SSLException {
@@ -91,9 +94,9 @@ public final class PeerAuthenticator {
     private final AuthLevel requiredLevel;
 
     /**
-     * @param tls asked for each connection, so that certificates can be renewed; null for none
-     * @param secrets the first is proven to others, and each is accepted, so that one can follow
-     *     another
+     * @param tls called for each connection, so that certificates can be renewed; null disables TLS
+     * @param secrets outgoing connections use the first, and incoming connections may use any, so
+     *     that secrets can be rotated
      */
     public PeerAuthenticator(@Nullable Supplier<Tls> tls, List<String> secrets, Rollout rollout) {
         this.tls = tls;
@@ -106,8 +109,8 @@ public final class PeerAuthenticator {
     }
 
     /**
-     * Guards a connection that this node has opened. What is written waits until the other side is
-     * proven.
+     * Adds authentication to an outgoing connection. Writes are deferred until the other side is
+     * authenticated.
      */
     void secureOutgoing(NetSocket socket) {
         ChannelPipeline pipeline = pipeline(socket);
@@ -123,7 +126,9 @@ public final class PeerAuthenticator {
         }
     }
 
-    /** Guards a connection that it has accepted, by the layer that the first byte asks for. */
+    /**
+     * Adds authentication to an incoming connection. The first byte received selects the mechanism.
+     */
     void secureIncoming(NetSocket socket) {
         pipeline(socket)
                 .addFirst(
@@ -155,8 +160,9 @@ public final class PeerAuthenticator {
     }
 
     /**
-     * Why nothing that has come over an accepted connection counts, or null. A layer passes on
-     * nothing unproven.
+     * Returns an error message if an incoming connection lacks the required credential, and
+     * otherwise null. Checking that the handler exists is enough, because it passes on no data
+     * before authentication.
      */
     @Nullable String missingCredentialError(NetSocket socket) {
         boolean hasCertificate = pipeline(socket).get(SslHandler.class) != null;
@@ -174,7 +180,7 @@ public final class PeerAuthenticator {
         };
     }
 
-    /** Whether the other side may be this node: where it has a certificate, that must say so. */
+    /** Whether the other side's certificate is issued for the node. Always true without TLS. */
     static boolean matchesNodeId(NetSocket socket, NodeId node) {
         SslHandler tlsHandler = pipeline(socket).get(SslHandler.class);
         try {
@@ -188,7 +194,7 @@ public final class PeerAuthenticator {
         }
     }
 
-    /** Why a layer has given up, or null where the failure is another one. */
+    /** Describes an authentication failure. Returns null for any other exception. */
     static @Nullable String authenticationError(Throwable failure) {
         return switch (failure instanceof DecoderException ? failure.getCause() : failure) {
             case NotSslRecordException _ -> "the other side does not use TLS";
@@ -233,7 +239,7 @@ public final class PeerAuthenticator {
         return names;
     }
 
-    /** The most specific CN of a certificate's subject; empty where it has none. */
+    /** The most specific CN of a certificate's subject, or an empty string if it has none. */
     public static String commonNameOf(X509Certificate certificate) {
         try {
             return new LdapName(certificate.getSubjectX500Principal().getName())

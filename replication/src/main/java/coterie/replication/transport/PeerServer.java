@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  */
 final class PeerServer {
 
-    /** The most connections of one loop that have not passed the handshake. */
+    /** The limit applies to each event loop. */
     static final int MAX_PENDING_HANDSHAKES = 128;
 
     private final ShardLoop loop;
@@ -35,7 +35,7 @@ final class PeerServer {
         this.server = vertx.createNetServer(new NetServerOptions().setTcpNoDelay(true));
     }
 
-    /** Binds the port and tells which one it is. */
+    /** Binds the address, and returns the actual port. */
     Future<Integer> listen(HostPort address) {
         server.connectHandler(this::accept);
         Promise<Integer> boundPort = Promise.promise();
@@ -65,7 +65,10 @@ final class PeerServer {
         connection.open(connections::remove);
     }
 
-    /** Closes what comes from those who are no peers any more; from any thread. */
+    /**
+     * Closes the connections of peers that have left the cluster or changed their address.
+     * Thread-safe.
+     */
     void closeRetired() {
         loop.context()
                 .runOnContext(_ ->
@@ -74,12 +77,12 @@ final class PeerServer {
                                 .forEach(IncomingConnection::close));
     }
 
-    /** Stops listening and closes what was accepted; from any thread. */
+    /** Stops listening, and closes all accepted connections. Thread-safe. */
     Future<Void> close() {
         return shutDown(IncomingConnection::close);
     }
 
-    /** The same as a dying process would do it; from any thread. */
+    /** Like {@link #close}, but resets the connections as a process crash would. Thread-safe. */
     Future<Void> abort() {
         return shutDown(IncomingConnection::abort);
     }

@@ -24,7 +24,6 @@ import java.util.TreeMap;
  * @param runId the random id of this run of the process, announced in the handshake to distinguish
  *     two processes with one name; 0 if not needed
  * @param limits size limits and timeouts
- * @param authenticator authenticates peers
  * @param holdsUpgrade whether the cluster must not yet use features that the previous version lacks
  */
 public record PeerSettings(
@@ -45,7 +44,6 @@ public record PeerSettings(
         initialMembers = Collections.unmodifiableSortedMap(new TreeMap<>(initialMembers));
     }
 
-    /** The same with another guard. */
     public PeerSettings withAuthenticator(PeerAuthenticator newAuthenticator) {
         return new PeerSettings(
                 clusterId,
@@ -61,7 +59,7 @@ public record PeerSettings(
                 holdsUpgrade);
     }
 
-    /** Of a node that cannot tell who founded the cluster. */
+    /** Creates settings without initial members, a run id or authentication. */
     public PeerSettings(
             ClusterId clusterId,
             NodeId self,
@@ -92,8 +90,8 @@ public record PeerSettings(
      * @param handshakeTimeout the timeout for connecting, and again for the handshake
      * @param heartbeatInterval the interval at which an idle side sends heartbeats; a connection is
      *     closed after {@value Heartbeat#MAX_SILENT_INTERVALS} silent intervals
-     * @param initialRetryDelay the longest wait before the first attempt to connect again
-     * @param maxRetryDelay the longest wait before any later one
+     * @param initialRetryDelay the longest wait before the first attempt to reconnect
+     * @param maxRetryDelay the longest wait before any later attempt
      * @param responseTimeout the timeout for responding to a non-member, from its request until the
      *     response is written
      */
@@ -106,11 +104,14 @@ public record PeerSettings(
             Duration maxRetryDelay,
             Duration responseTimeout) {
 
-        /** Room in a frame for all that is not a value: key, context, dots, content types. */
+        /**
+         * The space in a frame for everything except values: key, context, dots and content types.
+         */
         static final int FRAME_MARGIN_BYTES = 1 << 20;
 
         /**
-         * An object may grow to this many times the limit of a value, before a write is rejected.
+         * A record with all its siblings may reach this multiple of the maximum value size before
+         * writes are rejected.
          */
         private static final int RECORD_SIZE_FACTOR = 10;
 
@@ -121,18 +122,18 @@ public record PeerSettings(
             if (frameBytes < FrameReader.HANDSHAKE_LIMIT_BYTES
                     || backlogBytes < frameBytes + FrameReader.HEADER_BYTES) {
                 throw new IllegalArgumentException(
-                        "a frame of "
+                        "a frame limit of "
                                 + frameBytes
-                                + " bytes must have room for a handshake, "
+                                + " bytes must fit a handshake, "
                                 + "and a backlog of "
                                 + backlogBytes
-                                + " bytes for a frame");
+                                + " bytes must fit a frame");
             }
         }
 
         /**
-         * The limits where a value may have so many bytes: the largest object fits a frame, and two
-         * the backlog.
+         * Returns limits under which the largest record fits in a frame, and two such records fit
+         * in the backlog.
          */
         public static Limits forMaxValueBytes(int valueBytes) {
             int maxFrameBytes =

@@ -71,16 +71,14 @@ public final class PeerTransport {
     }
 
     /**
-     * Makes the loops.
+     * Creates the transport and its event loops.
      *
-     * @param vertx whose event loops are used; it stays the caller's, and is to be closed after the
-     *     transport
-     * @param settings who this node is and whom it knows
-     * @param shardCount how many shards the node has, 1 to {@value ShardMap#MAX_SHARDS}; best no
-     *     more than event loops
-     * @param onFatalError told of every exception that a task of a shard throws, on the shard's
-     *     loop: the shard's state is not to be trusted any more, so it should stop the node
-     * @throws IllegalArgumentException where the number of shards is out of range
+     * @param vertx provides the event loops; the caller must close it after the transport
+     * @param shardCount 1 to {@value ShardMap#MAX_SHARDS}, and preferably no more than Vert.x has
+     *     event loops
+     * @param onFatalError receives any exception from a shard's task, on the shard's loop. It
+     *     should stop the node, because the shard's state can no longer be trusted.
+     * @throws IllegalArgumentException if the number of shards is out of range
      */
     public static PeerTransport create(
             Vertx vertx, PeerSettings settings, int shardCount, Consumer<Throwable> onFatalError) {
@@ -91,19 +89,19 @@ public final class PeerTransport {
         return new PeerTransport(vertx, settings, shardCount, onFatalError);
     }
 
-    /** The loops, by the shards' numbers. */
+    /** The event loops, indexed by shard. */
     public List<ShardLoop> shards() {
         return shards;
     }
 
     /**
-     * Binds the port and begins to look for the peers. To be called once.
+     * Binds the port, and starts connecting to the peers. Call it only once.
      *
-     * @param listener hears of messages and of peers, on any of the loops; it should not tarry
-     * @param incarnations the present incarnations of the storage shards, told to peers in each
-     *     handshake
-     * @param epoch asked on any thread for the ring that the node goes by
-     * @return the port that was bound; fails where it cannot be
+     * @param listener receives messages and connection events on any of the loops, and must not
+     *     block
+     * @param incarnations supplies the storage shards' current incarnations for each handshake
+     * @param epoch supplies the node's ring epoch; called from any thread
+     * @return the bound port, or a failure if binding fails
      */
     public Future<Integer> start(
             PeerListener listener, Supplier<List<Long>> incarnations, Supplier<Epoch> epoch) {
@@ -135,25 +133,25 @@ public final class PeerTransport {
     }
 
     /**
-     * From now on these are the members: connections to new ones are opened, and all those to and
-     * from others, or to another address than the present one, are closed permanently. What is then
-     * sent to others is dropped and counted, and their handshakes are rejected. The listener has
-     * heard {@link PeerListener#onDisconnected} of all who are gone when this returns, and hears
-     * nothing more of them.
+     * Replaces the set of members. Connects to new members, and permanently closes the connections
+     * of non-members and of outdated addresses. Later messages to non-members are dropped and
+     * counted, and their handshakes are rejected. When this method returns, the listener has been
+     * notified that each removed peer is disconnected, and gets no further events for it.
      *
-     * <p>From any thread, before the start or after it, but not from within {@link PeerListener}'s
-     * methods.
+     * <p>May be called from any thread, before or after {@link #start}, but not from a {@link
+     * PeerListener} method.
      *
-     * @param members the peer addresses of all members, with or without this node's own
-     * @param formerMembers all who have been members and are no more; they are told so
-     * @throws IllegalArgumentException where a member stands among the former ones, too; then
-     *     nothing is changed
+     * @param members the peer addresses of all members, optionally including this node
+     * @param formerMembers the nodes that have left or were removed; their handshakes are rejected
+     *     with that reason
+     * @throws IllegalArgumentException if a node is in both arguments, in which case nothing
+     *     changes
      */
     public void setMembers(Map<NodeId, HostPort> members, Set<NodeId> formerMembers) {
         for (NodeId member : members.keySet()) {
             if (formerMembers.contains(member)) {
                 throw new IllegalArgumentException(
-                        "node " + member + " cannot be a member and a former one");
+                        "node " + member + " cannot be both a current and a former member");
             }
         }
         peers.setMembers(members, formerMembers);
@@ -164,8 +162,8 @@ public final class PeerTransport {
     }
 
     /**
-     * From now on this is the cluster's own id, told in each handshake: whoever knows of another
-     * one is rejected. From any thread.
+     * Sets the cluster's unique id, which each handshake announces. Peers with a different id are
+     * rejected.
      */
     public void setClusterId(@Nullable ClusterId clusterId) {
         peers.setClusterId(clusterId);
@@ -176,7 +174,9 @@ public final class PeerTransport {
         peers.requireVersion(version);
     }
 
-    /** A member may be found at this address, if not where the others say. From any thread. */
+    /**
+     * Sets an address to try if the member is unreachable at its address in the cluster metadata.
+     */
     public void setAlternateAddress(NodeId member, HostPort address) {
         Peer peer = peers.get(member);
         if (peer != null) {
@@ -184,9 +184,7 @@ public final class PeerTransport {
         }
     }
 
-    /**
-     * Has the listener answer the requests of strangers, from any thread; until then nobody does.
-     */
+    /** Sets the handler for requests from non-members. Until then, such requests are rejected. */
     public void setNonMemberListener(NonMemberListener listener) {
         if (!closed) {
             peers.setNonMemberListener(listener);
@@ -194,8 +192,8 @@ public final class PeerTransport {
     }
 
     /*
-     * Each loop goes by the peers as they are when its turn comes, so it does not matter how many
-     * changes there were until then, or in which order they are told.
+     * Each loop reads the current peers when its task runs, so the number and order of earlier
+     * changes do not matter.
      */
     private void reconcileConnections(TransportContext context) {
         for (ShardLoop loop : shards) {
@@ -211,19 +209,18 @@ public final class PeerTransport {
         servers.forEach(PeerServer::closeRetired);
     }
 
-    /** Every other member and how the transport stands with it, in the order of their names. */
+    /** The connection status of every other member, sorted by name. */
     public List<PeerStatus> peers() {
         return peers.all().stream().map(Peer::status).toList();
     }
 
-    /** What was sent and received until now. */
     public TransportStatistics statistics() {
         return counters.snapshot();
     }
 
     /**
-     * Takes nothing more from peers, writes what waits for them, and closes. The loops go on
-     * running the shards' tasks, so that storage can be closed after this; whatever they send is
+     * Stops receiving, writes the queued messages, and closes all connections. The loops keep
+     * running the shards' tasks, so that storage can be closed afterwards, but further messages are
      * dropped.
      *
      * @return completes when all connections are closed
@@ -245,8 +242,8 @@ public final class PeerTransport {
     }
 
     /**
-     * Ends as a dying process would: at once no task of a shard runs any more, what is written and
-     * has not left is lost, and peers see their connections reset.
+     * Simulates a process crash: shard tasks stop immediately, unsent data is lost, and peers see
+     * their connections reset.
      *
      * @return completes when the port is free again
      */

@@ -41,9 +41,9 @@ final class Peers {
     }
 
     /**
-     * From now on these are the peers. One that was there before, or was found there before that
-     * was agreed on, stays as it is; any other is retired before it is replaced, so that all that
-     * is said of it comes before anything is said of its successor.
+     * Replaces the set of peers. A peer is kept if the given address is its main or alternate
+     * address. Otherwise it is retired before it is replaced, so that all its events precede those
+     * of its replacement.
      */
     synchronized void setMembers(Map<NodeId, HostPort> members, Set<NodeId> formerMembers) {
         SortedMap<NodeId, Peer> oldPeers = snapshot.peers();
@@ -66,7 +66,6 @@ final class Peers {
         snapshot = new MemberSnapshot(newPeers, Set.copyOf(formerMembers));
     }
 
-    /** From now on this is the cluster's own id. */
     void setClusterId(@Nullable ClusterId id) {
         clusterId = id;
     }
@@ -80,17 +79,17 @@ final class Peers {
         return requiredVersion;
     }
 
-    /** The cluster's own id, or null where this node does not know of any. */
+    /** The cluster's unique id, or null if this node does not know it yet. */
     @Nullable ClusterId clusterId() {
         return clusterId;
     }
 
-    /** The peer of that name, or null where it is no member. */
+    /** Returns null if the node is not a peer. */
     @Nullable Peer get(NodeId id) {
         return snapshot.peers().get(id);
     }
 
-    /** Whether one of that name has left or was removed. */
+    /** Whether the node has left the cluster or was removed. */
     boolean isFormerMember(NodeId id) {
         return snapshot.formerMembers().contains(id);
     }
@@ -100,20 +99,16 @@ final class Peers {
         return List.copyOf(snapshot.peers().values());
     }
 
-    /**
-     * From now on the listener hears of everything; what came before is lost. Null: nobody hears of
-     * anything.
-     */
+    /** Events are discarded while the listener is null. */
     void setListener(@Nullable PeerListener newListener) {
         listener = newListener;
     }
 
-    /** From now on the listener answers strangers. Null: nobody does. */
+    /** Requests from non-members are rejected while the listener is null. */
     void setNonMemberListener(@Nullable NonMemberListener newListener) {
         nonMemberListener = newListener;
     }
 
-    /** Who answers strangers, or null where nobody does. */
     @Nullable NonMemberListener nonMemberListener() {
         return nonMemberListener;
     }

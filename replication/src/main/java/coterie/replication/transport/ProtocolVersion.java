@@ -9,7 +9,7 @@ package coterie.replication.transport;
  */
 record ProtocolVersion(int major, int minor) {
 
-    /** What this build speaks. */
+    /** The version that this build implements. */
     static final ProtocolVersion CURRENT = new ProtocolVersion(1, 0);
 
     boolean isCompatibleWith(ProtocolVersion other) {

@@ -13,7 +13,6 @@ import org.slf4j.LoggerFactory;
  */
 final class RejectionLog {
 
-    /** How many rejections are remembered. */
     static final int MAX_ENTRIES = 256;
 
     private static final Logger LOG = LoggerFactory.getLogger(RejectionLog.class);
@@ -22,7 +21,7 @@ final class RejectionLog {
 
     private record LoggedRejection(String remoteHost, RejectionReason reason, String detail) {}
 
-    /** Logs the rejection, unless it was logged lately. */
+    /** Logs the rejection unless it was logged recently, and returns whether it did. */
     synchronized boolean log(String remoteHost, RejectionReason reason, String detail) {
         if (recentRejections.put(new LoggedRejection(remoteHost, reason, detail), true) != null) {
             return false;

@@ -7,31 +7,34 @@ package coterie.replication.transport;
 public enum RejectionReason {
     /** A reason that this version does not know. */
     OTHER(0),
-    /** The first frame was no handshake. */
+    /** The first frame was not a valid handshake. */
     MALFORMED(1),
     /** The protocol's major version differs. */
     INCOMPATIBLE_VERSION(2),
     /** The peer belongs to another cluster. */
     OTHER_CLUSTER(3),
-    /** The peer's id is no member's, and never was. */
+    /** The peer is neither a current nor a former member. */
     UNKNOWN_NODE(4),
-    /** The peer claims the id of the node itself. */
+    /** The peer claims this node's own id. */
     SAME_NODE(5),
-    /** Another node answers at the peer's address. */
+    /** A different node responded at the peer's address. */
     OTHER_NODE(6),
-    /** The handshake did not come in time. */
+    /** The handshake timed out. */
     TIMEOUT(7),
-    /** Too many connections wait for their handshake already. */
+    /** Too many handshakes, or requests from non-members, are already pending. */
     OVERLOADED(8),
-    /** The peer's id is that of a member that has left or was removed; it is never given again. */
+    /** The peer has left the cluster or was removed, and its id cannot be reused. */
     FORMER_MEMBER(9),
-    /** Nobody answers a stranger's request, or not in time. */
+    /**
+     * A non-member's request got no response: it had no handler or timed out, or the response was
+     * too large.
+     */
     NO_RESPONSE(10),
-    /** The peer was given another list of founders. */
+    /** The peer was configured with a different list of initial members. */
     OTHER_INITIAL_MEMBERS(11),
-    /** Another process runs as the peer, and was here before it. */
+    /** Another process with the peer's id is already connected. */
     DUPLICATE_PROCESS(12),
-    /** The peer lacks the cluster's secret, or a certificate of its name. */
+    /** The peer lacks the cluster's secret, or a certificate for its node id. */
     UNTRUSTED(13);
 
     private final int code;

@@ -26,14 +26,15 @@ import java.util.function.Function;
  * The event loop that runs one shard. It has its own connections to the peers, so the shard sends
  * from its own thread.
  *
- * <p>Tasks go directly to Netty's loop, because the roles need nothing from the Vert.x context.
- * Netty's timers also have nanosecond resolution and are cancelled in logarithmic time, which
- * matters because a request has two or three of them.
+ * <p>Tasks go directly to Netty's loop, because they need nothing from the Vert.x context. Netty's
+ * timers also have nanosecond resolution and are cancelled in logarithmic time, which matters
+ * because a request has two or three of them.
  */
 public final class ShardLoop {
 
     /**
-     * The memory for encoding is kept up to this, so that large values do not grow it each time.
+     * The encoding buffer is reused up to this size, so that it need not grow again for each large
+     * value.
      */
     private static final int MAX_RETAINED_BYTES = 1 << 20;
 
@@ -61,27 +62,26 @@ public final class ShardLoop {
     }
 
     /**
-     * What the shard's roles know of the world. Its timers fire on this loop, and it is to be used
-     * on it alone.
+     * The shard's clocks, timers and network. Use it only on this loop, where its timers also fire.
      */
     public Environment environment() {
         return environment;
     }
 
-    /** The way onto this loop, for any thread. */
+    /** Lets any thread post tasks to this loop. */
     public Mailbox mailbox() {
         return mailbox;
     }
 
-    /** The same loop for whatever else of Vert.x shall run there. */
+    /** The Vert.x context of this loop. */
     public Context context() {
         return context;
     }
 
     /**
-     * Closes the connections to those that are no peers any more, permanently, and makes one to
-     * each peer that has none; on this loop only. The first loop opens its own at once, to know who
-     * is there, the others when they have something to say.
+     * Permanently closes the connections to retired peers, and creates one for each new peer. Call
+     * it on this loop only. The first loop connects immediately, to detect which peers are
+     * reachable. The other loops connect at their first message.
      */
     void reconcileConnections(List<Peer> peers, Function<Peer, OutgoingConnection> connect) {
         connections
@@ -105,7 +105,10 @@ public final class ShardLoop {
         }
     }
 
-    /** To whom it has connections, standing or not; on this loop only. */
+    /**
+     * The peer addresses of all connections, whether or not they are established. Call it on this
+     * loop only.
+     */
     List<HostPort> connectionAddresses() {
         return connections.values().stream()
                 .map(connection -> connection.peer().address())
@@ -114,8 +117,7 @@ public final class ShardLoop {
     }
 
     /**
-     * Sends to another node; on this loop only. Returns false where nobody knows that node, or the
-     * message was dropped.
+     * Returns false if the node is unknown or the message was dropped. Call it on this loop only.
      */
     boolean send(NodeId to, Message message) {
         assert loop.inEventLoop() : "a shard sends on its own loop only";
@@ -129,7 +131,7 @@ public final class ShardLoop {
         return connection != null && connection.isCongested();
     }
 
-    /** A message's bytes, good until the next call; on this loop only. */
+    /** Encodes into a buffer that is valid until the next call. Call it on this loop only. */
     Output encode(Message message) {
         Output out = encodeBuffer;
         out.clear();
@@ -140,7 +142,7 @@ public final class ShardLoop {
         return out;
     }
 
-    /** Runs the task on this loop on a later turn; from any thread. */
+    /** Queues the task to run on this loop. Thread-safe. */
     void execute(Runnable task) {
         if (!stopped) {
             loop.execute(() -> run(task));
@@ -153,12 +155,12 @@ public final class ShardLoop {
         return () -> scheduled.cancel(false);
     }
 
-    /** Closes all connections once what waits is written; from any thread. */
+    /** Closes all connections after writing their queued messages. Thread-safe. */
     Future<Void> closeConnections() {
         return closeAll(OutgoingConnection::close);
     }
 
-    /** Closes all connections as a dying process would; from any thread. */
+    /** Resets all connections, as a process crash would. Thread-safe. */
     Future<Void> abortConnections() {
         return closeAll(OutgoingConnection::abort);
     }
@@ -172,7 +174,7 @@ public final class ShardLoop {
         return done.future();
     }
 
-    /** From now on no task runs any more, as if the process had ended. */
+    /** Permanently stops running tasks, as if the process had ended. */
     void stop() {
         stopped = true;
     }

@@ -104,7 +104,7 @@ final class SharedSecretHandshake extends ChannelDuplexHandler {
         throw new GeneralSecurityException("the two sides do not have the same cluster secret");
     }
 
-    /** The side is part of what is signed, so that no proof can be sent back as the answer. */
+    /** The HMAC includes the sender's side, which prevents reflection attacks. */
     private byte[] hmac(String secret, boolean isFromCaller) throws GeneralSecurityException {
         Mac mac = Mac.getInstance("HmacSHA256");
         mac.init(new SecretKeySpec(secret.getBytes(UTF_8), mac.getAlgorithm()));
@@ -118,8 +118,9 @@ final class SharedSecretHandshake extends ChannelDuplexHandler {
     }
 
     /**
-     * A listener writes nothing unproven but a rejection, and Vert.x writes an empty buffer before
-     * it closes.
+     * Defers the caller's writes until authentication completes. The listener's writes pass,
+     * because until then it writes only rejections. So does the empty buffer that Vert.x writes
+     * before closing.
      */
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
@@ -135,7 +136,7 @@ final class SharedSecretHandshake extends ChannelDuplexHandler {
         }
     }
 
-    /** What was held fails on the closed channel, which frees it. */
+    /** The deferred writes fail on the closed channel, which releases their buffers. */
     @Override
     public void channelInactive(ChannelHandlerContext context) {
         flushDeferredWrites(context);

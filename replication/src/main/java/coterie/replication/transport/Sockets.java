@@ -18,9 +18,11 @@ public final class Sockets {
     private Sockets() {}
 
     /**
-     * Where to listen or to connect. Vert.x would ask for an address with a zone as for a name.
+     * Converts an endpoint to a socket address. An IPv6 address with a zone id needs special
+     * handling, because Vert.x would look it up as a host name.
      *
-     * @param endpoint from {@link NameLookup}, since Vert.x would resolve a name on the event loop
+     * @param endpoint already resolved by {@link NameLookup}, because Vert.x would resolve a name
+     *     on the event loop
      */
     public static SocketAddress address(HostPort endpoint) {
         return endpoint.host().indexOf('%') < 0
@@ -30,8 +32,8 @@ public final class Sockets {
     }
 
     /**
-     * Hands over what the socket brings, good until the call returns. Vert.x's own handler would
-     * first copy it into the heap.
+     * Passes each received chunk to the consumer. The chunk is valid only during that call.
+     * Vert.x's own handler would first copy it to the heap.
      */
     static void receive(NetSocketInternal socket, Consumer<Buffer> onChunk) {
         socket.messageHandler(message -> {
@@ -45,8 +47,8 @@ public final class Sockets {
     }
 
     /**
-     * Closes as a dying process would: what is written and has not left is lost, and the other side
-     * sees a reset.
+     * Closes the socket as a process crash would: unsent data is lost, and the other side sees a
+     * reset.
      */
     static void reset(NetSocketInternal socket) {
         Channel channel = socket.channelHandlerContext().channel();

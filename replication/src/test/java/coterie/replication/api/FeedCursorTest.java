@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Cursors and the messages of feeds, intact and corrupt. */
+/** Tests the encoding of feed cursors and feed messages, with valid and corrupt input. */
 @Tag("fuzzing")
 class FeedCursorTest {
     private static final NodeId N1 = new NodeId("n1");

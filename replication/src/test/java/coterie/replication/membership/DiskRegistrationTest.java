@@ -69,7 +69,7 @@ class DiskRegistrationTest {
 
         cluster.crash(N2);
         cluster.start(N2);
-        assertThat(isRegistered(cluster, N2)).as("after a restart, at once").isTrue();
+        assertThat(isRegistered(cluster, N2)).as("immediately after a restart").isTrue();
         cluster.advanceNanos(30 * SECOND);
         assertThat(state(cluster, N2).membership().epoch()).isEqualTo(new Epoch(2));
     }
@@ -88,7 +88,7 @@ class DiskRegistrationTest {
         assertThat(isRegistered(cluster, N4)).isTrue();
     }
 
-    /** A program that passes the first command over would also fail to read the next snapshot. */
+    /** An older version would skip the first command, and then fail to read the next snapshot. */
     @Test
     void onlyFirstRegistrationWaitsForAllMembersToSupportStrongKeys() {
         RingTestCluster cluster = bootstrappedCluster(3);

@@ -59,7 +59,7 @@ class JoinCodecTest {
             byte[] bytes = JoinCodec.encode(request);
             assertThat(JoinCodec.decodeRequest(bytes)).isEqualTo(request);
             assertThat(JoinCodec.decodeRequest(Arrays.copyOf(bytes, bytes.length + 3)))
-                    .as("with what a later version appends")
+                    .as("trailing bytes from a later version are ignored")
                     .isEqualTo(request);
         }
         assertThat(JoinCodec.decodeResponse(JoinCodec.encode(JOINED))).isEqualTo(JOINED);
@@ -145,6 +145,6 @@ class JoinCodecTest {
         unknownKind[1] = 9;
         assertThatExceptionOfType(MalformedException.class)
                 .isThrownBy(() -> JoinCodec.decodeResponse(unknownKind))
-                .withMessageContaining("answer 9");
+                .withMessageContaining("unknown join response kind 9");
     }
 }

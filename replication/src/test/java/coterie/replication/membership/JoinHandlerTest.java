@@ -34,7 +34,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Nodes ask a member to let them join; the log is played by the test. */
+/** Tests join requests against a fake metadata log. */
 class JoinHandlerTest {
 
     private static final NodeId N1 = new NodeId("n1");
@@ -102,7 +102,7 @@ class JoinHandlerTest {
         }
     }
 
-    /** Agrees at once, or does what the test says instead. */
+    /** Commits each command immediately, unless the test has forced another result. */
     private final class FakeMetadataLog implements ClusterChanges {
         @Override
         public void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
@@ -267,20 +267,21 @@ class JoinHandlerTest {
                                         new RingChange.Join(new Member(N4, "a", 0)), address(4)))
                         .state();
         assertThat(send(request(N4, 4, 0))).isInstanceOf(JoinResponse.Joined.class);
-        assertRejected(request(new NodeId("n5"), 5, 1), Reason.REJECTED, "why not");
+        assertRejected(request(new NodeId("n5"), 5, 1), Reason.REJECTED, "conflicting change");
     }
 
     private static ProposalResult rejected() {
         return new ProposalResult.Rejected(
-                new RingChangeResult.Rejected(RingChangeResult.Reason.CONFLICT, "why not"));
+                new RingChangeResult.Rejected(
+                        RingChangeResult.Reason.CONFLICT, "conflicting change"));
     }
 
     @Test
     void joinWithoutVoterMajorityFailsAsRetryable() {
         forcedResult = new ProposalResult.Unknown();
         assertRejected(request(N4, 4, 1), Reason.NOT_COMMITTED, "n1", "n2");
-        forcedResult = new ProposalResult.NotCommitted("nobody leads");
-        assertRejected(request(N4, 4, 1), Reason.NOT_COMMITTED, "nobody leads");
+        forcedResult = new ProposalResult.NotCommitted("no leader");
+        assertRejected(request(N4, 4, 1), Reason.NOT_COMMITTED, "no leader");
         assertThat(Reason.NOT_COMMITTED.isRetryable()).isTrue();
     }
 

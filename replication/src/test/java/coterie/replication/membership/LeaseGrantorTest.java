@@ -101,9 +101,7 @@ class LeaseGrantorTest {
         assertThat(grantor.canAdvanceRing(STABLE, 11 * SECOND, 0)).isTrue();
     }
 
-    /**
-     * What a leader does not know of before the confirmed time others may have known differently.
-     */
+    /** After the confirmed time, another leader may have granted leases for an older epoch. */
     @Test
     void cannotAdvanceFromEpochAdoptedAfterLastConfirmation() {
         confirm(STABLE, 0);

@@ -18,7 +18,7 @@ class LeaseTest {
     private static final Epoch OLD_EPOCH = new Epoch(4);
     private static final Epoch NEW_EPOCH = new Epoch(5);
 
-    /** Clocks that differ in origin and rate, and delays of what is said. */
+    /** Random clock origins, clock rates and message delays for a member and the leader. */
     private record ClockScenario(
             long memberOrigin,
             double memberRate,

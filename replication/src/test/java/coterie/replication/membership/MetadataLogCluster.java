@@ -25,8 +25,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes of which three vote, over a network that loses, delays and reorders, with disks that take
- * their time and forget what was not durable. Time is virtual.
+ * Simulates the metadata log on several nodes in virtual time, with three voters by default. The
+ * network delays, reorders and can drop messages. Saves take time, and a crash loses an unfinished
+ * save.
  */
 final class MetadataLogCluster {
 
@@ -52,7 +53,7 @@ final class MetadataLogCluster {
     }
 
     /**
-     * @param maxVoters how many vote at first, at most
+     * @param maxVoters the maximum number of initial voters
      */
     MetadataLogCluster(long seed, int size, int maxVoters) {
         this.random = new SplittableRandom(seed);
@@ -71,7 +72,7 @@ final class MetadataLogCluster {
         return nodes;
     }
 
-    /** One life of a node. */
+    /** One run of a node's process. */
     final class MetadataLogProcess implements MetadataLogListener {
         private final NodeId self;
         final FakeEnvironment environment = new FakeEnvironment(time, random.split(), this::send);
@@ -85,7 +86,7 @@ final class MetadataLogCluster {
 
         private void save(byte[] state, Runnable onDurable) {
             if (pendingSave != null) {
-                throw new IllegalStateException("two saves at once");
+                throw new IllegalStateException("a save is already in progress");
             }
             pendingSave = onDurable;
             saves++;
@@ -114,19 +115,27 @@ final class MetadataLogCluster {
             network.send(self, to, () -> deliver(self, to, bytes));
         }
 
-        /** Each command sets a bucket of its own: as many buckets, as many commands. */
+        /**
+         * Each test command sets a different bucket, so the number of buckets is the number of
+         * applied commands.
+         */
         @Override
         public void onMetadataChanged(ClusterMetadata state) {
             int commands = state.buckets().size();
             byte[] bytes = MetadataCodec.encode(state);
             byte[] expected = statesByCommandCount.putIfAbsent(commands, bytes);
             if (expected != null && !Arrays.equals(expected, bytes)) {
-                throw new AssertionError("two states after " + commands + " commands");
+                throw new AssertionError(
+                        "nodes have different metadata after " + commands + " commands");
             }
             Integer previousCount = appliedCounts.put(self, commands);
             if (previousCount != null && commands < previousCount) {
                 throw new AssertionError(
-                        self + " goes back from " + previousCount + " to " + commands);
+                        self
+                                + " reverted its applied command count from "
+                                + previousCount
+                                + " to "
+                                + commands);
             }
         }
 
@@ -190,12 +199,11 @@ final class MetadataLogCluster {
         }
     }
 
-    /** What is on the node's disk, for {@link #restoreDisk}. */
     byte[] copyDisk(NodeId node) {
         return Objects.requireNonNull(disks.get(node));
     }
 
-    /** Puts a copy in the place of what a node has that does not run. */
+    /** Replaces the disk of a stopped node with an earlier copy. */
     void restoreDisk(NodeId node, byte[] copy) {
         disks.put(node, copy);
         appliedCounts.remove(node);

@@ -86,7 +86,7 @@ class MetadataLogTest {
         MetadataLogCluster cluster = new MetadataLogCluster(1, 4);
         cluster.advanceNanos(10 * SECOND);
         for (NodeId node : cluster.nodes()) {
-            assertThat(timersFired(cluster, node, 10 * SECOND)).as("at rest").isEqualTo(40);
+            assertThat(timersFired(cluster, node, 10 * SECOND)).as("idle").isEqualTo(40);
         }
         NodeId follower = N1.equals(cluster.node(N1).metadataLog.view().leader()) ? N2 : N1;
 
@@ -99,7 +99,7 @@ class MetadataLogTest {
 
         cluster.network.setFaults(0, 0);
         cluster.advanceNanos(20 * SECOND);
-        assertThat(timersFired(cluster, N4, 10 * SECOND)).as("at rest again").isEqualTo(40);
+        assertThat(timersFired(cluster, N4, 10 * SECOND)).as("idle again").isEqualTo(40);
     }
 
     @Test
@@ -221,7 +221,10 @@ class MetadataLogTest {
         assertThat(state(cluster, N2).bucket("b")).isEqualTo(properties(2));
     }
 
-    /** It would vote as if it had promised nothing since the copy was made. */
+    /**
+     * Under its old incarnation, the voter could break promises that it made after the copy was
+     * taken.
+     */
     @Test
     void rolledBackVoterIsReadmittedUnderNewIncarnation() {
         MetadataLogCluster cluster = new MetadataLogCluster(7, 4);
@@ -245,7 +248,10 @@ class MetadataLogTest {
         assertThat(results).singleElement().isInstanceOf(ProposalResult.Committed.class);
     }
 
-    /** The copy is from the time when nobody else voted, so it cannot know who could admit it. */
+    /**
+     * The copy dates from when n1 was the only voter, so it does not name the voters that can
+     * readmit n1.
+     */
     @Test
     void rolledBackFormerSoleVoterIsReadmittedByLaterVoters() {
         MetadataLogCluster cluster = new MetadataLogCluster(8, 4, 1);
@@ -291,7 +297,10 @@ class MetadataLogTest {
         assertThat(cluster.allAgree()).isTrue();
     }
 
-    /** Whoever was told that its command was agreed on finds it, and nobody goes back. */
+    /**
+     * Every command that was reported as committed must be applied, and no node may revert to an
+     * older state.
+     */
     @Test
     void nodesConvergeDespiteMessageLossCrashesAndLostDisks() {
         Property.forAll(
@@ -325,7 +334,7 @@ class MetadataLogTest {
                 });
     }
 
-    /** At most one voter's disk is lost, or there would be no majority that remembers. */
+    /** Only the non-voter n4 loses its disk, so a majority of the voters always keeps its state. */
     private static void crashOrRestartRandomNode(
             MetadataLogCluster cluster, SplittableRandom random) {
         NodeId node = cluster.nodes().get(random.nextInt(4));

@@ -39,7 +39,7 @@ class RingChangeDriverTest {
         return new TransferStatus(epoch, fetches, handovers, drops, 0, 0, List.of());
     }
 
-    /** All members but the one at that epoch with nothing left. */
+    /** Reports for all members at the membership's epoch, with no remaining work. */
     private static SortedMap<NodeId, TransferStatus> allIdle(Membership membership) {
         SortedMap<NodeId, TransferStatus> transfers = new TreeMap<>();
         membership

@@ -55,7 +55,10 @@ class RingControllerTest {
                 .toList();
     }
 
-    /** Founders that have their leases, and a leader that has led for a term. */
+    /**
+     * A cluster in which all initial members hold leases, and the leader has led for a full lease
+     * term.
+     */
     private static RingTestCluster stableCluster(long seed, int initialMembers) {
         RingTestCluster cluster = new RingTestCluster(seed, initialMembers);
         cluster.advanceNanos(25 * SECOND);
@@ -76,17 +79,19 @@ class RingControllerTest {
     void controllerTicksSlowlyWhenIdleAndQuicklyWhileMemberIsUnreachable() {
         RingTestCluster cluster = stableCluster(13, 5);
         NodeId follower = nodeOtherThan(leader(cluster));
-        assertThat(countTicksDuring(cluster, follower, 10 * SECOND))
-                .as("at rest")
-                .isBetween(19, 21);
+        assertThat(countTicksDuring(cluster, follower, 10 * SECOND)).as("idle").isBetween(19, 21);
 
         cluster.crash(N5);
         cluster.node(follower).controller.onReachabilityChanged();
-        assertThat(countTicksDuring(cluster, follower, SECOND)).as("at once").isBetween(9, 11);
+        assertThat(countTicksDuring(cluster, follower, SECOND))
+                .as("while a member is unreachable")
+                .isBetween(9, 11);
 
         cluster.start(N5);
         cluster.advanceNanos(5 * SECOND);
-        assertThat(countTicksDuring(cluster, follower, 10 * SECOND)).as("again").isBetween(19, 21);
+        assertThat(countTicksDuring(cluster, follower, 10 * SECOND))
+                .as("idle again")
+                .isBetween(19, 21);
     }
 
     @Test
@@ -94,18 +99,24 @@ class RingControllerTest {
         RingTestCluster cluster = new RingTestCluster(12, 3);
         cluster.crash(N3);
         cluster.advanceNanos(20 * SECOND);
-        assertThat(cluster.node(N1).mayServeStrict()).as("two of three have met").isTrue();
+        assertThat(cluster.node(N1).mayServeStrict())
+                .as("two of three initial members are connected")
+                .isTrue();
         cluster.start(N3);
         cluster.advanceNanos(10 * SECOND);
         assertThat(cluster.node(N1).mayServeStrict()).isTrue();
         cluster.crash(N2);
         cluster.crash(N3);
         cluster.advanceNanos(20 * SECOND);
-        assertThat(cluster.node(N1).mayServeStrict()).as("alone, and told of leases").isFalse();
+        assertThat(cluster.node(N1).mayServeStrict())
+                .as("without a majority, after its first lease")
+                .isFalse();
         cluster.crash(N1);
         cluster.start(N1);
         cluster.advanceNanos(20 * SECOND);
-        assertThat(cluster.node(N1).mayServeStrict()).as("nor after a restart").isFalse();
+        assertThat(cluster.node(N1).mayServeStrict())
+                .as("without a majority, after a restart")
+                .isFalse();
     }
 
     @Test
@@ -226,7 +237,7 @@ class RingControllerTest {
         assertThat(cluster.node(other).metadataLog.view().voters()).hasSize(3);
     }
 
-    /** Else the cluster would be left with a voter that nobody hears again. */
+    /** Otherwise the cluster would keep a voter that is no longer a member. */
     @Test
     void cancelledChangeWaitsUntilJoiningNodeIsNoLongerVoter() {
         RingTestCluster cluster = stableCluster(12, 3);
@@ -310,7 +321,10 @@ class RingControllerTest {
         assertThat(membership(cluster, leader).formerMembers()).containsExactly(N5);
     }
 
-    /** Whatever happens, the rules hold that a {@link RingTestCluster} checks, and changes end. */
+    /**
+     * Under random faults, the invariants of {@link RingTestCluster} hold, and every ring change
+     * eventually ends.
+     */
     @Test
     @Tag("ci")
     void changesCompleteAndQuorumsIntersectDespiteCrashesPartitionsAndPauses() {
@@ -412,7 +426,7 @@ class RingControllerTest {
         cluster.advanceNanos(20 * SECOND);
     }
 
-    /** The rehearsal fails as soon as a member serves by a ring that the others have left. */
+    /** The fixture throws as soon as a member serves with an outdated ring. */
     private static RingTestCluster removeMemberWithLongerLeaseSetting(boolean withFault) {
         RingTestCluster cluster = stableCluster(21, 5);
         restartWithLease(cluster, N5, 120 * SECOND);
@@ -436,14 +450,14 @@ class RingControllerTest {
     void plantedFaultOfUsingLocalLeaseSettingIsDetected() {
         assertThatThrownBy(() -> removeMemberWithLongerLeaseSetting(true))
                 .isInstanceOf(AssertionError.class)
-                .hasMessageContaining("n5 serves before");
+                .hasMessageContaining("n5 still serves an earlier epoch");
     }
 
     @Test
     void aRollingRestartChangesTheLeaseOfTheWholeCluster() {
         RingTestCluster cluster = stableCluster(22, 3);
         assertThat(cluster.node(N1).metadataLog.state().lease())
-                .as("for the default")
+                .as("with default settings")
                 .isEqualTo(LeaseMetadata.DEFAULT);
 
         for (long nanos : List.of(40 * SECOND, 3 * SECOND)) {
@@ -492,7 +506,10 @@ class RingControllerTest {
         assertThat(steps(cluster)).containsExactly(PendingRingChange.Step.BEGIN);
     }
 
-    /** All three voters begin in one zone, which is lost after two members got other zones. */
+    /**
+     * All three voters start in one zone, which fails after two other members have moved to other
+     * zones.
+     */
     private static boolean survivesTheLossOfTheFirstZone(boolean withFault) {
         RingTestCluster cluster = stableCluster(24, 5);
         cluster.nonVotersSeemUnreachable = withFault;

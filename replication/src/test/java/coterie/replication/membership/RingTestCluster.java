@@ -38,13 +38,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Nodes that change their ring: their agreements and {@link RingController} over a network that
- * delays, loses and cuts, with clocks that drift. Their shards are but timers: adopting, fetching
- * and handing over take a while.
+ * Simulates ring changes. Each node runs a real metadata log and {@link RingController}, with a
+ * drifting clock, over a network that can delay, drop and partition. Shards are replaced by timers
+ * for adopting a ring, fetching and handing over.
  *
- * <p>At every moment it is held that the reads of whoever may answer strict requests go by a ring
- * to which the writes of all others go who may; that nobody fetches while somebody may serve by the
- * ring before; and that nobody reads by a new ring before its replicas were made.
+ * <p>Three invariants are checked continuously. Among the nodes that may serve strict requests,
+ * every node writes to each ring from which another reads. No node starts fetching while another
+ * may serve with an earlier epoch. No node reads from a new ring before its replicas are fetched.
  */
 final class RingTestCluster {
 
@@ -58,20 +58,20 @@ final class RingTestCluster {
     final SortedMap<NodeId, RingTestNode> runningNodes = new TreeMap<>();
     private final SortedMap<NodeId, byte[]> disks = new TreeMap<>();
 
-    /** The ids of the nodes' disks, where they are of account. */
+    /** The nodes' disk ids, for tests that assign them. */
     final SortedMap<NodeId, Long> diskIds = new TreeMap<>();
 
     private final SortedMap<Epoch, SortedSet<NodeId>> fetchedByEpoch = new TreeMap<>();
     final Set<NodeId> isolatedNodes;
     final List<Membership> membershipHistory = new ArrayList<>();
 
-    /** The lease that a node is configured with at its next start, if it is not the usual one. */
+    /** Overrides of the default lease duration, which apply at a node's next start. */
     final SortedMap<NodeId, Long> leaseNanos = new TreeMap<>();
 
-    /** Planted fault: a node counts on its lease for as long as its own setting says. */
+    /** Planted fault: a node uses its own lease duration instead of the cluster's. */
     boolean usesLocalLeaseSetting;
 
-    /** Planted fault: a node sees no member that could take a voter's seat. */
+    /** Planted fault: non-voters appear unreachable, so no voter can be replaced. */
     boolean nonVotersSeemUnreachable;
 
     boolean areFetchesStalled;
@@ -113,7 +113,7 @@ final class RingTestCluster {
         return random;
     }
 
-    /** A process of the node begins with what its disk holds. */
+    /** Starts a node from the state on its disk. */
     void start(NodeId node) {
         try {
             RingTestNode runningNode =
@@ -135,7 +135,7 @@ final class RingTestCluster {
         disks.put(node, state);
     }
 
-    /** The node dies, and its agreement is lost. */
+    /** Crashes the node, and erases its metadata log. */
     void wipe(NodeId node) {
         crash(node);
         disks.remove(node);
@@ -148,7 +148,7 @@ final class RingTestCluster {
         }
     }
 
-    /** A node with an empty disk comes, which has heard of a member. */
+    /** Starts a node with an empty disk, which fetches the log from an existing member. */
     void startAndCatchUp(NodeId node, NodeId contact) {
         start(node);
         node(node).metadataLog.catchUp(contact);
@@ -162,7 +162,7 @@ final class RingTestCluster {
         return runningNode;
     }
 
-    /** From now on the node has this disk; what was on the one before is still there. */
+    /** Gives the node a new disk id, but keeps its stored log. */
     void replaceDisk(NodeId node, long id) {
         diskIds.put(node, id);
         RingTestNode runningNode = runningNodes.get(node);
@@ -215,7 +215,7 @@ final class RingTestCluster {
         checkQuorumsIntersect();
     }
 
-    /** A node goes by a state from now on. */
+    /** Checks the invariants after a node has adopted new metadata. */
     void onAdopted(ClusterMetadata state) {
         Membership membership = state.membership();
         long latestEpoch = membershipHistory.getLast().epoch().value();
@@ -228,14 +228,17 @@ final class RingTestCluster {
             for (NodeId node : nodesWithNewReplicas(membership)) {
                 if (!fetchedByEpoch.getOrDefault(beginEpoch, new TreeSet<>()).contains(node)) {
                     throw new AssertionError(
-                            "reads go by " + node + " that has not fetched at " + beginEpoch);
+                            "reads use "
+                                    + node
+                                    + " before it has fetched its replicas for epoch "
+                                    + beginEpoch);
                 }
             }
         }
         checkQuorumsIntersect();
     }
 
-    /** The last epoch before it that was a change's first step. */
+    /** The latest earlier epoch in which a ring change was at its first step. */
     private Epoch beginEpochBefore(Epoch switchEpoch) {
         Epoch beginEpoch = Epoch.FIRST;
         for (Membership membership : membershipHistory) {
@@ -263,11 +266,11 @@ final class RingTestCluster {
             if (runningNode.mayServeStrict() && runningNode.epoch().compareTo(beginEpoch) < 0) {
                 throw new AssertionError(
                         node
-                                + " fetches at "
+                                + " starts fetching in epoch "
                                 + beginEpoch
                                 + " while "
                                 + runningNode.self
-                                + " serves before");
+                                + " still serves an earlier epoch");
             }
         }
     }
@@ -295,16 +298,18 @@ final class RingTestCluster {
                 && (extraWriteRing == null || !extraWriteRing.hasSamePreferenceLists(readRing))) {
             throw new AssertionError(
                     reader.self
-                            + " reads by "
+                            + " reads in epoch "
                             + reader.epoch()
                             + ", and "
                             + writer.self
-                            + " writes by "
+                            + " writes in epoch "
                             + writer.epoch());
         }
     }
 
-    /** The state of all members that run, if it is one and they all go by it. */
+    /**
+     * Whether all running members have identical metadata, and have adopted the membership's epoch.
+     */
     boolean hasConvergedOn(Membership membership) {
         byte[] expected = null;
         for (NodeId node : membership.states().keySet()) {

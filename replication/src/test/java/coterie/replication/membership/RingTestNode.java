@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** One life of a node in a {@link RingTestCluster}; its shards are but timers. */
+/** One run of a node in a {@link RingTestCluster}. Timers simulate the work of its shards. */
 final class RingTestNode implements MetadataLogListener, RingPort {
 
     final NodeId self;
@@ -26,7 +26,10 @@ final class RingTestNode implements MetadataLogListener, RingPort {
     final DiskRegistration registration;
     final FakeEnvironment environment;
 
-    /** How often the duties have asked whether a member can be reached; they do at each tick. */
+    /**
+     * How often the controller has checked a member's reachability, which it does for every member
+     * at each tick.
+     */
     int reachabilityChecks;
 
     private final RingTestCluster cluster;
@@ -88,7 +91,7 @@ final class RingTestNode implements MetadataLogListener, RingPort {
 
     private Membership membership() {
         if (adoptedMetadata == null) {
-            throw new IllegalStateException(self + " knows nothing yet");
+            throw new IllegalStateException(self + " has no metadata yet");
         }
         return adoptedMetadata.membership();
     }
@@ -127,7 +130,7 @@ final class RingTestNode implements MetadataLogListener, RingPort {
         }
     }
 
-    /** Hands over, or drops, whatever it is. */
+    /** Completes the epoch's handovers and drops after a random delay. */
     private void simulateHandover(Epoch epoch) {
         environment.runAfter(
                 random.nextLong(3 * RingTestCluster.SECOND),

@@ -20,7 +20,10 @@ class StrongReplicaReadinessTest {
 
     private static final NodeId N1 = new NodeId("n1");
 
-    /** Four members, so many of which take part in strong keys, and a fifth that joins. */
+    /**
+     * A cluster of four members while a fifth joins. The given number of members have registered a
+     * disk for strong keys.
+     */
     private static ClusterMetadata metadataDuringJoin(int registeredCount) {
         List<Member> members =
                 IntStream.rangeClosed(1, 4).mapToObj(i -> Member.of(new NodeId("n" + i))).toList();
@@ -53,12 +56,16 @@ class StrongReplicaReadinessTest {
         assertThat(StrongReplicaReadiness.isReady(metadata, transfers)).isTrue();
 
         transfers.remove(N1);
-        assertThat(StrongReplicaReadiness.isReady(metadata, transfers)).as("but for one").isTrue();
+        assertThat(StrongReplicaReadiness.isReady(metadata, transfers))
+                .as("one member is not ready")
+                .isTrue();
 
         transfers.put(
                 new NodeId("n2"),
                 TransferStatus.idle(metadata.membership().epoch()).plusFetches(1));
-        assertThat(StrongReplicaReadiness.isReady(metadata, transfers)).as("but for two").isFalse();
+        assertThat(StrongReplicaReadiness.isReady(metadata, transfers))
+                .as("two members are not ready")
+                .isFalse();
         assertThat(StrongReplicaReadiness.isReady(metadata, reportsOfAllMembers(metadata, 1)))
                 .isFalse();
     }

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 
-/** What a change of the ring costs where there are a thousand members and 4,096 partitions. */
+/** Measures the cost of a ring change with 1,000 members and 4,096 partitions. */
 class ThousandMembersTest {
 
     private static final int MEMBERS = 1_000;
@@ -54,7 +54,7 @@ class ThousandMembersTest {
     private long bytes;
     private int updatedMembers;
 
-    /** A member that does nothing but agree. */
+    /** A member that runs only the metadata log. */
     private final class LogOnlyNode implements MetadataLogListener {
         private final NodeId self;
         private final MetadataLog metadataLog;
@@ -111,7 +111,7 @@ class ThousandMembersTest {
         return Ring.initial(members, PARTITIONS);
     }
 
-    /** By the rings alone, since nothing else counts. */
+    /** Needs no running nodes, because the two rings determine which replicas move. */
     @Test
     void joinMovesAtMostTwiceTheMinimumNumberOfReplicas(TestReporter reporter) {
         Ring before = ring();
@@ -125,7 +125,7 @@ class ThousandMembersTest {
                                 replica.position() < N && replica.previousPosition() >= N)
                         .toList();
         int minMoves = N * PARTITIONS / (MEMBERS + 1);
-        reporter.publishEntry("replicas moved", replicas.size() + ", at the least " + minMoves);
+        reporter.publishEntry("replicas moved", replicas.size() + ", minimum " + minMoves);
         assertThat(replicas).hasSizeBetween(minMoves, 2 * minMoves);
     }
 
@@ -155,22 +155,22 @@ class ThousandMembersTest {
         ClusterMetadata metadata = Objects.requireNonNull(proposer.metadataLog.state());
         PendingRingChange change = Objects.requireNonNull(metadata.membership().pendingChange());
         assertThat(change.step()).isEqualTo(PendingRingChange.Step.BEGIN);
-        assertThat(updatedMembers).as("all have it on their disks").isEqualTo(MEMBERS);
+        assertThat(updatedMembers).as("members that have stored the change").isEqualTo(MEMBERS);
         int size = MetadataCodec.encode(metadata).length;
         reporter.publishEntry(
                 Map.of(
-                        "bytes of the agreed state",
+                        "bytes of the metadata",
                         String.format(
                                 Locale.ROOT,
-                                "%,d, and %,d before",
+                                "%,d (%,d before the change)",
                                 size,
                                 MetadataCodec.encode(initial).length),
-                        "agreed on after",
+                        "committed after",
                         (decidedAt[0] - proposedAt) / MILLIS + " ms",
                         "known to all after",
                         (time.nanos() - proposedAt) / MILLIS + " ms",
                         "messages",
-                        String.format(Locale.ROOT, "%,d of %,d bytes together", messages, bytes)));
+                        String.format(Locale.ROOT, "%,d (%,d bytes in total)", messages, bytes)));
         assertThat(size).isLessThan(256 << 10);
         assertThat(messages).isLessThan(20L * MEMBERS);
         assertThat(time.nanos() - proposedAt).isLessThan(1_000 * MILLIS);

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * A client of n1 has seen a value of which no primary knows; all of them hold another one, which
- * was written without it. The test answers for the other members.
+ * A client reads through n1 with a context that covers a write which no primary has. All primaries
+ * hold a concurrent value instead. The test supplies the other members' replies.
  */
 class ClusterContextReadTest {
 
@@ -80,7 +80,7 @@ class ClusterContextReadTest {
         fixture.advanceMillis(20);
     }
 
-    /** The node answers what it was asked last. */
+    /** Replies to the latest read request that was sent to the node. */
     private void replyFrom(NodeId node, Siblings siblings, boolean verified) {
         PeerRequest.Read request = fixture.sentTo(node, PeerRequest.Read.class).getLast();
         shard.receive(
@@ -109,7 +109,7 @@ class ClusterContextReadTest {
         assertThat(fixture.count(Event.READ_QUERIED_ALL_MEMBERS)).isEqualTo(1);
         replyFromFallbacks(Siblings.NONE);
         replyFromPrimaries(ON_PRIMARIES);
-        assertThat(outcomes).as("it is read anew").isEmpty();
+        assertThat(outcomes).as("the read is retried").isEmpty();
 
         replyFromPrimaries(ON_PRIMARIES);
 

@@ -21,7 +21,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Reads of large values, which a replica does not send where the coordinator has the same. */
+/**
+ * Tests that a replica omits a large value from its reply if the coordinator already has the same
+ * record.
+ */
 class DigestReadTest {
     private static final Key KEY = ShardFixture.key(1);
     private static final Siblings OLD = largeSiblings(1, 1);

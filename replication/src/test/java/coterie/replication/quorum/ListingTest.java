@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What a listing finds where replicas differ. */
+/** Tests key listings when replicas differ or fail. */
 class ListingTest {
 
     private static final int REPLICA_COUNT = 3;
@@ -36,7 +36,7 @@ class ListingTest {
 
     private final ScriptedCluster cluster = verifiedCluster();
 
-    /** Nodes that have been compared with each other since their disks were empty. */
+    /** Returns a cluster with no pending repairs from its empty start. */
     private static ScriptedCluster verifiedCluster() {
         ScriptedCluster cluster = new ScriptedCluster(NODES.size(), 4);
         NODES.forEach(node ->
@@ -69,7 +69,7 @@ class ListingTest {
             assertThat(page.keys()).hasSize(limit);
             List<Key> more = listKeys(cluster, node, r, limit, next);
             assertThat(more)
-                    .as("what follows %s", new String(next, StandardCharsets.UTF_8))
+                    .as("keys after %s", new String(next, StandardCharsets.UTF_8))
                     .isNotEmpty();
             keys.addAll(more);
         }
@@ -93,12 +93,13 @@ class ListingTest {
     void quorumListingIncludesKeysThatTheCoordinatorMissed() {
         store("n2", "n3");
 
-        assertThat(listKeys("n1", null)).as("what any one replica says").isEmpty();
+        assertThat(listKeys("n1", null)).as("listing from a single replica").isEmpty();
         assertThat(listKeys("n1", ReplicaCount.Symbolic.QUORUM)).isEqualTo(KEYS);
     }
 
     /**
-     * @param missingNodeIndexes for each key the one node that has missed it, or none
+     * @param missingNodeIndexes for each key, the index of the node that lacks it; out of range if
+     *     all nodes have it
      */
     private record ListingScenario(
             List<Integer> missingNodeIndexes, int limit, String coordinator) {
@@ -167,7 +168,7 @@ class ListingTest {
         cluster.advanceMillis(20);
     }
 
-    /** A bucket may wish for more copies than there are members. */
+    /** The bucket's N exceeds the number of members here. */
     @Test
     void failedListingReportsTheRequiredCountAndEachReplicaState() {
         setReplicaCount(5);
@@ -209,7 +210,7 @@ class ListingTest {
         }
 
         for (String node : NODES) {
-            assertThat(listKeys(node, null)).as("asked at %s", node).isEqualTo(KEYS);
+            assertThat(listKeys(node, null)).as("listed through %s", node).isEqualTo(KEYS);
         }
     }
 
@@ -224,7 +225,7 @@ class ListingTest {
         assertThat(readAttempts[0]).isGreaterThan(NODES.size());
     }
 
-    /** One whose disk has failed rejects permanently. */
+    /** A replica with a failed disk rejects reads permanently. */
     @Test
     void permanentlyOverloadedReplicaIsSkipped() {
         store("n1", "n2", "n3");

@@ -36,7 +36,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Requests of n1 that are in progress while n5 joins n1 to n4. */
+/** Tests requests that n1 is coordinating while n5 joins a cluster of four nodes. */
 class RequestsAcrossEpochsTest {
 
     private static final NodeId JOINER = new NodeId("n5");
@@ -57,7 +57,7 @@ class RequestsAcrossEpochsTest {
         return ((RingChangeResult.Accepted) result).newMembership();
     }
 
-    /** n1 and n2 are among its primaries before and after, n5 only after. */
+    /** Finds a key for which n1 and n2 stay primaries, and n5 becomes one. */
     private Key movingKey() {
         return IntStream.range(0, 10_000)
                 .mapToObj(ShardFixture::key)
@@ -130,9 +130,9 @@ class RequestsAcrossEpochsTest {
         put();
         adopt(joinBegun);
         acknowledgeFrom(outgoingPrimary());
-        assertThat(writeOutcomes).as("all of the old ring hold it").isEmpty();
+        assertThat(writeOutcomes).as("only the old ring has a quorum").isEmpty();
         assertThat(writesSentTo(JOINER).getLast().record().siblings())
-                .as("the same object, with the same dot")
+                .as("the same record, with the same dot")
                 .isEqualTo(writesSentTo(outgoingPrimary()).getLast().record().siblings());
 
         acknowledgeFrom(JOINER);
@@ -140,7 +140,10 @@ class RequestsAcrossEpochsTest {
         assertThat(writeOutcomes).hasSize(1).first().isInstanceOf(WriteOutcome.Written.class);
     }
 
-    /** The coordinator's copy may be gone by then: a fallback removes a hint that it delivered. */
+    /**
+     * The coordinator may no longer have its copy, because a fallback removes a hint after
+     * delivery.
+     */
     @Test
     void aWriteIsStoredAtItsCoordinatorAgainWhenTheRingChanges() {
         StorageEngine engine = fixture.n1().engine();
@@ -185,7 +188,7 @@ class RequestsAcrossEpochsTest {
                 outgoingPrimary(),
                 new PeerReply.Refused(first.id(), joinSwitched.epoch(), Reason.OTHER_EPOCH));
         fixture.advanceMillis(20);
-        assertThat(writeOutcomes).as("it is not lost").isEmpty();
+        assertThat(writeOutcomes).as("the write is still pending").isEmpty();
         assertThat(writesSentTo(outgoingPrimary())).hasSize(1);
 
         adopt(joinBegun);
@@ -242,7 +245,7 @@ class RequestsAcrossEpochsTest {
                 .isEqualTo(joinSwitched.epoch());
     }
 
-    /** n1 and n2 have started empty, so only the joiner's answer counts. */
+    /** n1 and n2 started empty and are unverified, so only the joiner's reply counts. */
     private void readFromJoinerOnly(Siblings siblings) {
         adopt(joinBegun);
         adopt(joinSwitched);
@@ -261,7 +264,7 @@ class RequestsAcrossEpochsTest {
     @Test
     void strictReadWritesBackAValueThatOnlyTheJoinerHolds() {
         readFromJoinerOnly(ShardFixture.siblingsWithCounter(1));
-        assertThat(readOutcomes).as("the joiner alone holds it").isEmpty();
+        assertThat(readOutcomes).as("only the joiner has the value").isEmpty();
 
         fixture.advanceMillis(20);
 
@@ -305,7 +308,7 @@ class RequestsAcrossEpochsTest {
         assertThat(twoNodes.sentBy(ShardFixture.N1, WriteRequest.Replicate.class))
                 .first()
                 .extracting(replicate -> replicate.record().replicaCount())
-                .as("the default n, so that a third member comes to hold it")
+                .as("the default n, so that a third member will replicate it")
                 .isEqualTo(3);
     }
 }

@@ -25,7 +25,7 @@ class RoundTest {
     private static final NodeId D = new NodeId("d");
     private static final Target D_FOR_B = new Target(D, B);
 
-    /** Who of three primaries must answer. Where the quorum is sloppy, d may stand in for one. */
+    /** Returns a round with the primaries a, b and c. A sloppy quorum also has the fallback d. */
     private static Round roundWithThreePrimaries(int required, Quorum.Kind kind) {
         Quorum quorum = new Quorum(3, required, kind);
         List<NodeId> fallbacks = quorum.isSloppy() ? List.of(D) : List.of();
@@ -44,7 +44,10 @@ class RoundTest {
         return round.withState(Target.primary(node), state);
     }
 
-    /** What some of nine nodes answer, those of two rings and strangers among them. */
+    /**
+     * Two random replica sets drawn from nine nodes, and random responses, some from nodes in
+     * neither set.
+     */
     private record QuorumScenario(
             ReplicaSet firstSet, ReplicaSet secondSet, List<NodeResponse> responses) {
 

@@ -6,12 +6,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Judges the four session guarantees and causal order. Each key has one writer, who numbers its
- * writes, and a session knows of each key the newest that it may count on. For one thread.
+ * Checks the four session guarantees and causal order. Each key has one writing session, and writes
+ * are numbered in order. For each session and key, the checker tracks the newest write that later
+ * reads must reflect. Not thread-safe.
  */
 public final class SessionHistory {
 
-    /** One write, with all that its session knew before. */
+    /** One write, with the writes that its session had observed before it. */
     public static final class Write {
         private final int key;
         private final int number;
@@ -26,7 +27,7 @@ public final class SessionHistory {
             this.dependencies = Map.copyOf(dependencies);
         }
 
-        /** Its value. */
+        /** The write's sequence number, which is also the value written. */
         public int number() {
             return number;
         }
@@ -59,10 +60,10 @@ public final class SessionHistory {
     }
 
     /**
-     * Judges a read. A write of unknown outcome may take effect after later ones, so it explains
-     * any.
+     * Checks a read. An unacknowledged write may take effect after later writes, so reading it is
+     * always allowed.
      *
-     * @param newest the highest value among the siblings, or 0 where there is none
+     * @param newest the highest value among the siblings, or 0 if there is none
      */
     public void checkRead(int session, int key, int newest) {
         int minimumExpected = observedBy(session).getOrDefault(key, 0);
@@ -81,15 +82,18 @@ public final class SessionHistory {
                                 violations.add(
                                         "session "
                                                 + session
-                                                + " knew write "
+                                                + " had observed write "
                                                 + minimumExpected
                                                 + " of key "
                                                 + key
-                                                + ", and read "
+                                                + ", but then read "
                                                 + newest));
     }
 
-    /** How many reads had something to show. */
+    /**
+     * The number of reads checked, excluding empty reads of keys for which the session has observed
+     * no write.
+     */
     public int checkedReads() {
         return checkedReads;
     }

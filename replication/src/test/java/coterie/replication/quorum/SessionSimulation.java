@@ -31,13 +31,13 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 
 /**
- * Sessions that wander over five whole nodes, through lost messages, cuts, crashes, a lost disk, a
- * join and changes of n.
+ * Simulates client sessions that send each request to a random one of five nodes, under message
+ * loss, network partitions, crashes, a lost disk, a join and changes of N.
  */
 final class SessionSimulation {
 
     /**
-     * Mistakes that the checker has to find. They are built in by weaker requests, or by forged
+     * Protocol bugs that the checker must detect. They are simulated with weaker requests or forged
      * replies.
      */
     enum InjectedFault {
@@ -99,7 +99,7 @@ final class SessionSimulation {
         return NODES.get(random.nextInt(NODES.size()));
     }
 
-    /** Each session has a key where siblings are kept, and one where the last write wins. */
+    /** Each session has one key in a bucket with siblings, and one in a last-write-wins bucket. */
     private static Key key(int key) {
         return Key.of(
                 (key < SESSIONS ? Conflict.SIBLINGS : Conflict.LAST_WRITE_WINS).name(),
@@ -133,14 +133,15 @@ final class SessionSimulation {
             case 4, 5, 6 -> heal();
             case 7, 8 -> restart(List.of(node), losesADisk && !hasLostADisk);
             case 9 -> restart(NODES, false);
-            // Hints and anti-entropy mostly get nowhere, or they would hide every mistake.
+            // Hint delivery and anti-entropy are usually blocked, because they would mask the
+            // injected faults.
             case 10, 11, 12 -> isRepairEnabled = random.nextInt(4) == 0;
             case 13 -> changeRing();
             default -> {}
         }
     }
 
-    /** Lets a sixth node join, one step at a time, so that requests meet each step. */
+    /** Advances the join of a sixth node by one step, so that requests run during each step. */
     private void changeRing() {
         heal();
         if (cluster.membership().pendingChange() != null) {
@@ -251,7 +252,8 @@ final class SessionSimulation {
     private void write(int session, int key) {
         Quorum.Kind kind =
                 quorumKind(InjectedFault.WRITE_QUORUM_TOO_SMALL, InjectedFault.SLOPPY_WRITES);
-        // A weaker write does not read first either, and its deletes would show that instead.
+        // Only session writes delete. Other deletes skip the initial read, and would cause a
+        // violation unrelated to the injected fault.
         boolean isDelete = random.nextInt(5) == 0 && kind == Quorum.Kind.SESSION;
         SessionHistory.Write write = history.beginWrite(session, key, isDelete);
         Value value =

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** No session goes back, and none of the rules can be spared. */
+/**
+ * Checks in simulation that the session guarantees hold, and that breaking any protocol rule
+ * violates them.
+ */
 class SessionSimulationTest {
 
     private static final Seeds SEEDS = new Seeds(1, 20);

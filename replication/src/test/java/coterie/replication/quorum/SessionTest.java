@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Single schedules of sessions, and of strict reads after a change of n. */
+/** Scripted scenarios for session requests, and for strict reads after a change of N. */
 class SessionTest {
 
     private static final Key KEY = Key.of("b", new byte[] {'k'});
@@ -54,7 +54,10 @@ class SessionTest {
         dropWritesTo();
     }
 
-    /** From now on no write reaches the nodes in these places. */
+    /**
+     * Drops writes to the nodes at these positions of the preference list, and all hint deliveries
+     * and repair requests.
+     */
     private void dropWritesTo(Integer... positions) {
         cluster.setMessageFilter((to, message) ->
                 !(message instanceof WriteRequest.DeliverHint
@@ -106,10 +109,13 @@ class SessionTest {
                                         ? new String(content.bytes(), UTF_8)
                                         : "deleted")
                         .toList()
-                : List.of("refused");
+                : List.of("rejected");
     }
 
-    /** With an earlier n of 2 a read asks all three, and needs no write-back to the third. */
+    /**
+     * With an earlier N of 2, a read queries all three replicas, and needs no write-back to the
+     * third.
+     */
     private void dropAllWritesToThirdReplica(Conflict conflict) {
         configureBucket(2, conflict, false);
         configureBucket(3, conflict, false);
@@ -131,7 +137,7 @@ class SessionTest {
         write(0, putRequest(null, Kind.SESSION));
         write(2, putRequest("anew", Kind.SESSION));
 
-        assertThat(read(3, Kind.SESSION)).containsExactly("anew");
+        assertThat(read(3, Kind.SESSION)).containsExactly("recreated");
     }
 
     @Test
@@ -153,7 +159,7 @@ class SessionTest {
         configureBucket(5, Conflict.SIBLINGS, false);
         dropWritesTo();
         preferenceList.subList(0, 2).forEach(cluster::isolate);
-        assertThat(read(4, Kind.STRICT)).containsExactly("refused");
+        assertThat(read(4, Kind.STRICT)).containsExactly("rejected");
 
         cluster.reconnect(preferenceList.get(0));
         assertThat(read(4, Kind.STRICT)).containsExactly("old");

@@ -44,8 +44,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * A sloppy request of n1, which is one of a key's three primaries. The two others are silent, or
- * fail; one of them may leave the ring meanwhile, by which the first fallback becomes a primary.
+ * Tests sloppy requests coordinated by n1, one of a key's three primaries, while the other two time
+ * out or fail. In some tests one of them leaves the ring, which makes the first fallback a primary.
  */
 class SloppyRequestTest {
 
@@ -64,7 +64,10 @@ class SloppyRequestTest {
     private final NodeId thirdFallback = preferenceList(initialMembership, key).fallbacks().get(2);
     private final List<ReadOutcome> readOutcomes = new ArrayList<>();
 
-    /** By whose list the first fallback becomes a primary when the last of the primaries leaves. */
+    /**
+     * Finds a key whose first fallback becomes a primary when the last of n1's peer primaries
+     * leaves.
+     */
     private Key findKey() {
         return IntStream.range(0, 10_000)
                 .mapToObj(ShardFixture::key)
@@ -140,13 +143,13 @@ class SloppyRequestTest {
         }
     }
 
-    /** What the node was asked last, once by the ring in force. */
+    /** Returns the only read request sent to the node in the current epoch. */
     private PeerRequest.Read readSentTo(NodeId node) {
         List<PeerRequest.Read> requests =
                 fixture.sentTo(node, PeerRequest.Read.class).stream()
                         .filter(request -> request.epoch().equals(shard.context().epoch()))
                         .toList();
-        assertThat(requests).as("asked of %s", node).hasSize(1);
+        assertThat(requests).as("requests to %s", node).hasSize(1);
         return requests.getFirst();
     }
 
@@ -210,7 +213,9 @@ class SloppyRequestTest {
         assertThat(readOutcomes).singleElement().isInstanceOf(Failure.QuorumNotMet.class);
     }
 
-    /** Who is asked beside this node, by a read whose answer comes long before a hedge. */
+    /**
+     * Runs a read with R = 2, replies before it is hedged, and returns the peer that it queried.
+     */
     private NodeId peerChosenForQuorumRead(boolean verified) {
         int requestsBefore = fixture.sentTo(stayingPrimary, PeerRequest.Read.class).size();
         GetRequest request =
@@ -276,7 +281,7 @@ class SloppyRequestTest {
         replyFrom(stayingPrimary);
         advanceLeaveToSwitch();
         replyFrom(fallback);
-        assertThat(readOutcomes).as("what was said before does not count").isEmpty();
+        assertThat(readOutcomes).as("replies from the old epoch do not count").isEmpty();
 
         replyFrom(stayingPrimary);
 
@@ -406,7 +411,10 @@ class SloppyRequestTest {
                 .isEqualTo(ShardFixture.siblingsWithCounter(1));
     }
 
-    /** The planted fault: the fallback passes for informed, so its "not found" wins. */
+    /**
+     * A control for the previous test: a fallback that reports a context counts immediately, so the
+     * read finds no value.
+     */
     @Test
     void fallbackReplyWithAContextButNoValueCompletesTheRead() {
         startRead(ReplicaCount.Symbolic.QUORUM, null);

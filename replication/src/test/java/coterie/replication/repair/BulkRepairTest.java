@@ -31,7 +31,10 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What an exchange asks of its peer where much differs, and that it ends on a small budget. */
+/**
+ * Tests the requests that a repair session sends when many keys differ, and that it completes on a
+ * small background budget.
+ */
 class BulkRepairTest {
 
     private static final int KEYS = 1_000;
@@ -48,7 +51,7 @@ class BulkRepairTest {
         return fixture.keysOf(partition(fixture), KEYS);
     }
 
-    /** n2 holds all keys of a partition, and n1 lacks those at some places of their order. */
+    /** n2 holds all keys of a partition, and n1 lacks those whose index matches the predicate. */
     private static ShardFixture withMissingKeys(long budgetBytes, IntPredicate isMissing) {
         ShardFixture fixture = new ShardFixture(2, 8, budgetBytes);
         List<Key> keys = keys(fixture);
@@ -61,12 +64,12 @@ class BulkRepairTest {
         return fixture;
     }
 
-    /** The same after an exchange, which must have brought all that was lacking. */
+    /** Sets up the missing keys, runs a session, and checks that it repaired them all. */
     private static ShardFixture repairAndVerify(long budgetBytes, IntPredicate isMissing) {
         return repairAndVerify(withMissingKeys(budgetBytes, isMissing), isMissing);
     }
 
-    /** As {@link #withMissingKeys}, and n1 knows that it has started empty. */
+    /** Like {@link #withMissingKeys}, but n1 also has a pending repair from an empty start. */
     private static ShardFixture afterEmptyStart(long budgetBytes, IntPredicate isMissing) {
         ShardFixture fixture = withMissingKeys(budgetBytes, isMissing);
         PendingRepair pendingRepair =
@@ -120,7 +123,7 @@ class BulkRepairTest {
         assertThat(fixture.count(Event.KEY_REPAIRED)).isEqualTo(KEYS / 10 * 9);
     }
 
-    /** As with its second peer, or where its directory was put back from a recent copy. */
+    /** This happens in the session with a second peer, or after a restore from a recent backup. */
     @Test
     void replicaThatLacksFewKeysCopiesNoPages() {
         IntPredicate fewKeys = index -> index % 10 == 0;
@@ -130,7 +133,7 @@ class BulkRepairTest {
         assertThat(fixture.sentBy(ShardFixture.N1, RepairRequest.FetchRecords.class)).isEmpty();
     }
 
-    /** A node of version 0.1.0 gives pages only while the ring changes. */
+    /** Release 0.1.0 serves pages only during a ring change. */
     @Test
     void sessionFallsBackToKeyListingsWhenThePeerRejectsAPageFetch() {
         ShardFixture fixture = afterEmptyStart(UNLIMITED_BUDGET, _ -> true);
@@ -145,7 +148,7 @@ class BulkRepairTest {
         assertThat(fixture.sentBy(ShardFixture.N1, RepairRequest.FetchRecords.class)).hasSize(1);
     }
 
-    /** Even one record takes longer to pay than the asker waits. */
+    /** At this budget, the delay for a single record would exceed the requester's timeout. */
     @Test
     void pagesArriveBeforeTheTimeoutOnATinyBudget() {
         ShardFixture fixture = repairAndVerify(afterEmptyStart(48, _ -> true), _ -> true);
@@ -220,7 +223,7 @@ class BulkRepairTest {
         assertThat(fixture.count(Event.REPAIR_REPLY_INVALID)).isEqualTo(1);
     }
 
-    /** A handover would ask again and again, and its node never finish leaving. */
+    /** Otherwise a handover would retry forever, and its node would never finish leaving. */
     @Test
     void findMissingRepliesBeforeTheTimeoutOnATinyBudget() {
         ShardFixture fixture = withMissingKeys(48, _ -> true);
@@ -261,7 +264,7 @@ class BulkRepairTest {
         fixture.n1().shard().adopt(new ClusterMetadata(next, new TreeMap<>(), new TreeMap<>()));
     }
 
-    /** Most keys have a leaf to themselves, and each run is looked at twice. */
+    /** Most keys are alone in their leaf, and each span of leaves is listed twice. */
     @Test
     void emptyReplicaNeedsFewKeyListings() {
         ShardFixture fixture = repairAndVerify(UNLIMITED_BUDGET, _ -> true);
@@ -270,7 +273,7 @@ class BulkRepairTest {
                 .hasSizeLessThan(KEYS / 10);
     }
 
-    /** As where clients have written some keys since the disk was lost. */
+    /** This happens if clients have rewritten some keys since the disk was lost. */
     @Test
     void replicaWithHalfTheKeysNeedsFewKeyListings() {
         ShardFixture fixture = repairAndVerify(UNLIMITED_BUDGET, index -> index % 2 == 0);
@@ -287,13 +290,15 @@ class BulkRepairTest {
                 .allSatisfy(page -> assertThat(page.versions()).hasSizeLessThanOrEqualTo(8));
     }
 
-    /** Even one record for each run takes longer to pay than the asker waits. */
+    /**
+     * At this budget, the delay for one record per listing would exceed the requester's timeout.
+     */
     @Test
     void manyConcurrentListingsDoNotTimeOutOnATinyBudget() {
         repairAndVerify(1 << 10, index -> index % 5 == 0);
     }
 
-    /** To list them all would take longer than a comparison may. */
+    /** Listing all keys would exceed the comparison's timeout. */
     @Test
     void leafComparisonReturnsAPartialResultOnATinyBudget() {
         ShardFixture fixture = withMissingKeys(1 << 8, _ -> true);

@@ -63,7 +63,7 @@ class CommonRecordsTest {
                 .isNull();
     }
 
-    /** Two places of a preference list. */
+    /** Two positions in a preference list. */
     private record ReplicaPair(List<NodeId> replicas, int selfIndex, int peerIndex) {
 
         @Nullable CommonRecords common() {

@@ -8,7 +8,10 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Leaves are written as a text: x differs, = is equal, and a blank is empty on both sides. */
+/**
+ * Each character represents a Merkle tree leaf: x differs, = is equal, and a space is empty on both
+ * replicas.
+ */
 class DifferingLeavesTest {
 
     private static DifferingLeaves leaves(String text) {

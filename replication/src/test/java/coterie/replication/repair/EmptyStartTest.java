@@ -8,7 +8,7 @@ import coterie.storage.PendingRepair;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a node owes that lost its disk in a cluster of three, while n4 joins. */
+/** Tests the pending repairs of a node that loses its disk while n4 joins a cluster of three. */
 class EmptyStartTest {
 
     private final ScriptedCluster cluster = new ScriptedCluster(3, 8);
@@ -37,7 +37,7 @@ class EmptyStartTest {
         cluster.start("n1");
         cluster.advanceMillis(30_000);
         assertThat(pendingRepairPeers())
-                .as("it may come to hold what n1 has lost")
+                .as("n4 may receive writes that n1 has lost")
                 .contains(ScriptedCluster.id("n4"));
         assertThat(cluster.node("n1").isVerified()).isFalse();
 

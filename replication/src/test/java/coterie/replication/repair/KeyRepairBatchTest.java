@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** How many keys are in progress at a time, since their records share a backlog with requests. */
+/**
+ * Tests the limit on concurrent key repairs, whose records share a send queue with client requests.
+ */
 class KeyRepairBatchTest {
 
     private static final long REPLY_DELAY_MILLIS = 100;
@@ -48,7 +50,9 @@ class KeyRepairBatchTest {
         assertThat(peakInFlight(fixture.n2(), 300, i -> i == 0 ? LARGE : SMALL)).isEqualTo(64);
     }
 
-    /** Repairs keys that one node alone holds, with values of so many bytes by their place. */
+    /**
+     * Repairs keys that only one node holds, and returns the highest number of repairs in flight.
+     */
     private long peakInFlight(
             ShardFixture.FixtureNode holder, int count, IntUnaryOperator sizeByIndex) {
         List<Key> keys = fixture.keysOf(PartitionId.of(0), count);

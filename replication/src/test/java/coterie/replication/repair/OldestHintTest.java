@@ -16,7 +16,9 @@ import coterie.storage.version.Tombstone;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a node tells of its oldest hint, and how the collection of tombstones waits for it. */
+/**
+ * Tests how a node reports the age of its oldest hint, and how that age delays tombstone purging.
+ */
 class OldestHintTest {
 
     private static final Slot HINT = new Slot.Hint(new NodeId("n3"), ShardFixture.key(0));
@@ -78,7 +80,7 @@ class OldestHintTest {
         ShardFixture cluster = clusterWithVerifiedTombstone();
         TombstoneCollector collector = cluster.n1().shard().tombstoneCollector();
 
-        // The other's oldest hint is from before the comparison, however often it says so.
+        // n2 keeps reporting a hint that is older than the repair session.
         for (int second = 0; second < 120; second++) {
             long ageMillis = cluster.nowNanos() / 1_000_000;
             reportHintAges(cluster, ageMillis);
@@ -96,7 +98,7 @@ class OldestHintTest {
             cluster.advanceMillis(1_000);
         }
         assertThat(cluster.diskOfN1().recoverableRows(ShardTable.RECORDS))
-                .as("an age beyond all clocks")
+                .as("after an implausibly large age")
                 .hasSize(1);
 
         reportHintAges(cluster, HintAges.NO_HINTS);
@@ -115,7 +117,10 @@ class OldestHintTest {
         }
     }
 
-    /** A cluster of two that hold the same tombstone, have compared notes, and begin to collect. */
+    /**
+     * Returns two nodes that hold the same tombstone, have completed anti-entropy repair, and have
+     * started their collectors.
+     */
     private static ShardFixture clusterWithVerifiedTombstone() {
         ShardFixture cluster = new ShardFixture(2, 8);
         Key key = ShardFixture.key(0);

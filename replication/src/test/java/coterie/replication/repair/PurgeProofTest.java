@@ -11,7 +11,7 @@ class PurgeProofTest {
 
     private static final long GRACE_NANOS = 70;
 
-    /** Any monotonic clock may be near its wrap. */
+    /** Starts near overflow, which a monotonic clock is allowed to do. */
     private static final long START_NANOS = Long.MAX_VALUE - 200;
 
     private final PurgeProof proof = new PurgeProof(GRACE_NANOS);

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The bounds of what a shard does at a time to repair itself, each at the bound. */
+/** Tests the concurrency limits and retries of a shard's repair work. */
 class RepairLimitsTest {
 
     private static final PartitionId PARTITION = PartitionId.of(0);
@@ -43,7 +43,7 @@ class RepairLimitsTest {
 
         fixture.advanceMillis(5_000);
         assertThat(fixture.sentBy(ShardFixture.N1, RepairRequest.TreeNode.class))
-                .as("those that nobody answered have ended, and the others have begun")
+                .as("the first sessions have timed out, and the rest have started")
                 .hasSize(4 * 32);
         fixture.advanceMillis(10_000);
         assertThat(fixture.n1().shard().antiEntropy().status().running()).isFalse();
@@ -118,7 +118,7 @@ class RepairLimitsTest {
                                 99, ShardFixture.EPOCH, PARTITION, new LeafSpan(0, 0, 9)));
         fixture.advanceMillis(1_000);
         assertThat(fixture.sentBy(ShardFixture.N1, RepairReply.Rehashed.class))
-                .as("there is room again")
+                .as("capacity is available again")
                 .hasSize(RepairResponder.MAX_CONCURRENT_REHASHES + 1);
     }
 
@@ -139,7 +139,7 @@ class RepairLimitsTest {
         assertThat(rebuilt).hasSize(1);
         fixture.advanceMillis(10 * TreeRebuilder.RETRY_NANOS / 1_000_000);
         assertThat(rebuilt).hasSize(1);
-        assertThat(attempts[0]).as("and no more once it was answered").isEqualTo(2);
+        assertThat(attempts[0]).as("no retries after success").isEqualTo(2);
     }
 
     @Test
@@ -180,7 +180,7 @@ class RepairLimitsTest {
         storeHintsWithFailingDisk(fixture, keys);
         assertThat(fixture.count(Event.HINT_NOT_STORED)).isEqualTo(1);
         assertThat(fixture.n1().engine().pendingRepairs())
-                .as("the disk failed the note, too")
+                .as("the pending repair was not stored either")
                 .isEmpty();
         storeHintsWithFailingDisk(fixture, keys);
         assertThat(fixture.count(Event.HINT_NOT_STORED)).isEqualTo(1);
@@ -192,7 +192,7 @@ class RepairLimitsTest {
 
         storeHintWithOneFailedSync(fixture, keys.getFirst());
         assertThat(fixture.count(Event.HINT_NOT_STORED))
-                .as("a note that is stored does not serve for what is missed later")
+                .as("a stored pending repair does not cover later failures")
                 .isEqualTo(3);
     }
 
@@ -246,7 +246,6 @@ class RepairLimitsTest {
         assertThat(fixture.count(Event.HINT_EXPIRED)).isZero();
     }
 
-    /** Of which n2 is to hold a copy, and n1 none. */
     private static Key keyOwnedByN2ButNotN1(ShardFixture fixture) {
         return IntStream.range(0, 1_000)
                 .mapToObj(ShardFixture::key)

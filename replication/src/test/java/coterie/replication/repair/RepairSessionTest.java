@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What comes of an exchange with a peer that answers garbage, and at the bounds of one. */
+/** Tests a repair session's handling of invalid peer replies, and its limits. */
 class RepairSessionTest {
 
     private static final VersionDigest ARBITRARY_DIGEST = new VersionDigest(1, 2);
@@ -50,7 +50,10 @@ class RepairSessionTest {
                 .start();
     }
 
-    /** The peer says this, and n1 ends the exchange, counts it and changes nothing. */
+    /**
+     * Checks that the mutated replies make n1 abort the session, count the event, and change no
+     * records.
+     */
     private void assertRejectedAsInvalid(ShardFixture.MessageRewriter mutation) {
         fixture.store(fixture.n1(), keys(1).getFirst(), ShardFixture.siblingsWithCounter(1));
         fixture.storeAll(fixture.n2(), keys(4).subList(1, 4));
@@ -72,7 +75,10 @@ class RepairSessionTest {
         assertThat(fixture.n1().context().pendingCalls().size()).isZero();
     }
 
-    /** A peer all of whose leaves seem to differ, so that all of its keys come in one run. */
+    /**
+     * Also makes all of the peer's leaves appear to differ, so that all its keys are in one
+     * listing.
+     */
     private static ShardFixture.MessageRewriter mutatePages(
             UnaryOperator<RepairReply.Versions> mutation) {
         return message ->
@@ -288,7 +294,7 @@ class RepairSessionTest {
         startSession();
         fixture.advanceMillis(1_000);
 
-        // The root and its children were answered, and then as many wait as may.
+        // The root and its 16 children got replies. Further requests stop at the in-flight limit.
         assertThat(fixture.sentBy(ShardFixture.N1, RepairRequest.TreeNode.class))
                 .hasSize(17 + TreeComparison.MAX_IN_FLIGHT);
     }
@@ -323,7 +329,7 @@ class RepairSessionTest {
         fixture.advanceMillis(1_000);
     }
 
-    /** As a write in progress, which has reached one of the two. */
+    /** Simulates a write in flight, which has reached only one replica at first. */
     @Test
     void keyThatIsEqualOnRecheckIsNotRepaired() {
         fixture.store(fixture.n2(), ShardFixture.key(0), ShardFixture.siblingsWithCounter(1));

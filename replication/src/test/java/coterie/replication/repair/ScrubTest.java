@@ -17,14 +17,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How fast the scrub goes. */
+/** Tests the scrub's pacing. */
 class ScrubTest {
 
     private static final int KEYS = 32;
     private static final int VALUE_BYTES = 64 << 10;
     private static final long STEP_BYTES = 256 << 10;
 
-    /** 2 MiB take half a second at the most that it reads, and 16 at the least. */
+    /** Reading 2 MiB takes 0.5 s at the maximum rate, and 16 s at the minimum rate. */
     @ParameterizedTest
     @CsvSource({"0, 0, 2", "1000, 15, 18"})
     void scrubSlowsDownWhileClientsKeepTheShardBusy(

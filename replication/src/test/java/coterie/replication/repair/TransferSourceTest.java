@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What an old replica tells a new one, or one that goes, and what it makes of nonsense. */
+/**
+ * Tests how a replica serves transfer requests from new and departing replicas, and rejects invalid
+ * ones.
+ */
 class TransferSourceTest {
 
     private static final PartitionId PARTITION = new PartitionId(3);
@@ -43,7 +46,7 @@ class TransferSourceTest {
         cluster.join("n4");
     }
 
-    /** What n1 says to a request of a node. */
+    /** Sends a request to n1, and returns its reply. */
     private PeerReply sendFrom(String from, RepairRequest<?> request) {
         int before = cluster.sentBy("n1", PeerReply.class).size();
         cluster.node("n1").peerListener().onMessage(ScriptedCluster.id(from), request);
@@ -112,7 +115,7 @@ class TransferSourceTest {
         assertRejected(sendFrom("stranger", fetch(minReplicaCount, null)));
     }
 
-    /** Of n1 and n2. */
+    /** The smallest N for which both n1 and n2 are replicas. */
     private int sharedMinReplicaCount() {
         List<NodeId> replicas =
                 cluster.membership().ring().preferenceList(PARTITION, MAX_N).primaries();

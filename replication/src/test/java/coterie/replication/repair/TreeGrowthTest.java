@@ -21,7 +21,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Merkle trees that gain levels, in a single partition with one record for each leaf at most. */
+/**
+ * Tests Merkle trees that gain levels, in a single partition whose leaves split above one record
+ * each.
+ */
 class TreeGrowthTest {
 
     private static final int KEYS = 24_000;

@@ -126,7 +126,7 @@ class BackgroundBudgetTest {
             assertThat(budget.bytesPerSecond()).isEqualTo(BASE_RATE);
         }
 
-        // A lasting change in the clients' load must not slow a long transfer for good.
+        // A lasting change in client load must not slow a long transfer permanently.
         for (int i = 0; i < 300; i++) {
             budget.spendOnWrite(budget.bytesPerSecond() * 9 / 10);
             simulateSecond(budget, 20 * MILLIS);
@@ -242,13 +242,12 @@ class BackgroundBudgetTest {
         assertThat(budget.bytesPerSecond()).isEqualTo(BackgroundBudget.CEILING_BYTES_PER_SECOND);
     }
 
-    /** A second in which background work uses the whole budget. */
     private void simulateSecondAtFullBudget(BackgroundBudget budget, long latencyNanos) {
         budget.spend(budget.bytesPerSecond());
         simulateSecond(budget, latencyNanos);
     }
 
-    /** A second in which requests take so long, with a few that are slower. */
+    /** Simulates one second of requests with this latency, and a few slower ones. */
     private void simulateSecond(BackgroundBudget budget, long latencyNanos) {
         simulateSecond(budget, latencyNanos, REQUESTS);
     }

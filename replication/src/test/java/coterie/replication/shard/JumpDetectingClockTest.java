@@ -44,7 +44,7 @@ class JumpDetectingClockTest {
         assertThat(clock.millisSinceLastJump()).isZero();
     }
 
-    /** What is stamped while it is behind looks too old once it is right again. */
+    /** Timestamps taken while the clock is behind look too old after it is corrected. */
     @Test
     void correctingABackwardJumpCountsAsAForwardJump() {
         advanceMillis(MINUTE_MILLIS);

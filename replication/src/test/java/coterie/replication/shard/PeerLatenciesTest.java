@@ -74,7 +74,7 @@ class PeerLatenciesTest {
 
     @Test
     void replyCountsAsRecentWithinThePeersPercentileLatency() {
-        assertThat(latencies.hasRepliedRecently(A, 0)).as("never").isFalse();
+        assertThat(latencies.hasRepliedRecently(A, 0)).as("before any reply").isFalse();
         latencies.onReply(A, 0);
         long percentileNanos = latencies.hedgeAfterNanos(A);
         assertThat(latencies.hasRepliedRecently(A, percentileNanos)).isTrue();

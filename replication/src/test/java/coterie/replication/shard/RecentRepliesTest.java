@@ -16,7 +16,7 @@ import java.util.SequencedMap;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** The ring of arrays against a linked map. */
+/** Compares the ring buffer with a reference model based on a linked map. */
 class RecentRepliesTest {
 
     private static final int STEPS = 3_000;
@@ -46,7 +46,7 @@ class RecentRepliesTest {
             }
         }
 
-        /** Any request may be answered, also one that was forgotten long ago. */
+        /** The chosen request may already have been evicted. */
         void replyToRandomRequest(SplittableRandom random) {
             if (!awaitingReply.isEmpty()) {
                 long number = awaitingReply.remove(random.nextInt(awaitingReply.size()));

@@ -1,11 +1,11 @@
 package coterie.replication.shard;
 
-/** Uses up a node's room for records, as many large requests would. */
+/** Exhausts a node's memory limit for records, as many large requests would. */
 public final class RecordMemoryPressure {
 
     private RecordMemoryPressure() {}
 
-    /** Fills the room, and returns what frees it again. */
+    /** Reserves the whole limit, and returns a task that releases it. */
     public static Runnable exhaust(NodePort node) {
         RecordMemoryUsage memory = node.recordMemory(0);
         long bytes = NodeSettings.DEFAULT.maxRecordMemoryBytes();

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Small requests for a large record at n1, while n2 is silent. */
+/** Tests the memory limit with small requests for a large record on n1, while n2 does not reply. */
 class RecordMemoryUsageTest {
     private static final Key KEY = ShardFixture.key(1);
     private static final int RECORD_BYTES = (int) RecordMemoryUsage.MIN_COUNTED_BYTES;
@@ -95,7 +95,7 @@ class RecordMemoryUsageTest {
         assertThat(fixture.count(Event.REQUEST_SHED)).isEqualTo(2);
     }
 
-    /** Where n1 is no replica, it has taken many before the first record comes. */
+    /** If n1 is not a replica, it may admit many reads before the first record arrives. */
     @ParameterizedTest
     @CsvSource({"0, true", "1, false"})
     void readIsShedWhenALargeRecordArrivesAtTheMemoryLimit(

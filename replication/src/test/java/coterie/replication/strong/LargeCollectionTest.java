@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Background work finishes although all keys have the same hash. */
+/**
+ * Tests that repair, ring changes and purging finish for a large collection, whose keys all have
+ * the same hash.
+ */
 class LargeCollectionTest {
 
     @ParameterizedTest

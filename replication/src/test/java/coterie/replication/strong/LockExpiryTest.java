@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A lock expires for a node that has never seen it, because its replicas know its age. */
+/**
+ * Tests that a node which has never seen a lock still detects its expiry, from the age that the
+ * replicas report.
+ */
 class LockExpiryTest {
 
     private static final LockName NAME = new LockName("jobs/nightly:1");
@@ -29,7 +32,10 @@ class LockExpiryTest {
     private final ScriptedCluster cluster = StrongScriptedCluster.bootstrap(4);
     private final RandomGenerator random = new SplittableRandom(1);
 
-    /** Each request has its own {@link Locks}, whose clock stands still. */
+    /**
+     * Uses a new {@link Locks} with a frozen clock for each request, so that only the replicas can
+     * measure time.
+     */
     private LockOutcome execute(String node, LockRequest request) {
         LockPort port =
                 new LockPort() {
@@ -45,7 +51,7 @@ class LockExpiryTest {
 
                     @Override
                     public void schedule(long delayNanos, Runnable task) {
-                        throw new AssertionError("no request waits");
+                        throw new AssertionError("unexpected timer: no request should wait");
                     }
 
                     @Override

@@ -43,7 +43,10 @@ import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** One collection of ordinary or strong keys, on the primaries a, b and c of four nodes. */
+/**
+ * A four-node test cluster with one collection of ordinary or strong keys. Three of the nodes are
+ * the collection's primaries.
+ */
 final class RangeCluster {
 
     static final String BUCKET = "~items@";
@@ -67,7 +70,8 @@ final class RangeCluster {
         nodes.applyMetadata(
                 new Command.SetLease(
                         LeaseMetadata.DEFAULT.durationNanos(), nodes.membership().epoch()));
-        // The sweeps after a start would repair the differences that a test sets up.
+        // Lets the start-up sweeps finish, because they would repair the differences that a test
+        // sets up.
         nodes.advanceMillis(15_000);
         nodes.setMessageFilter(this::filterMessage);
     }
@@ -233,13 +237,15 @@ final class RangeCluster {
         return values;
     }
 
-    /** Reads while one replica receives nothing. */
+    /**
+     * Reads all values through {@code node}, while all messages to {@code unreachable} are dropped.
+     */
     List<String> readValuesWithout(String unreachable, String node) {
         shouldDrop = (to, _) -> to.equals(unreachable);
         return readValues(node, 2);
     }
 
-    /** Begins to add a node that takes the partition from c. */
+    /** Begins a ring change that replaces {@code primaryC} with a new node, n5. */
     void beginReplacingReplicaC() {
         nodes.beginRingChange(new RingChange.Replace(id(primaryC), Member.of(id("n5")), false));
         StrongScriptedCluster.start(nodes, "n5");

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The planted faults of range reads. Most are planted by altering the replicas' pages. */
+/** Bugs that tests inject into range reads, mostly by altering the replicas' pages. */
 enum RangeFault {
     NONE,
     HIDES_TOMBSTONES,
@@ -28,7 +28,7 @@ enum RangeFault {
     QUERIES_FORMER_REPLICA,
     STOPS_AT_EMPTY_PAGE;
 
-    /** The page with which a correct coordinator does what a faulty one would. */
+    /** Alters a page so that the correct coordinator behaves as if it had this bug. */
     RangePage alter(RangePage page, RangePage nearestPage, StorageEngine sender) {
         List<RangeRow> rows =
                 this == TRUSTS_NEAREST_REPLICA

@@ -21,10 +21,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The rules and limits of range reads, on replicas whose differences are staged. */
+/** Tests the rules and limits of range reads, on replicas with deliberately different contents. */
 class RangeReadTest {
 
-    /** The situation ends as expected, unless the fault is planted. */
+    /**
+     * Asserts that the scenario returns the expected values, and that it does not once the fault is
+     * injected.
+     */
     private static void assertCorrectOnlyWithoutFault(
             boolean isStrong,
             RangeFault fault,
@@ -119,7 +122,8 @@ class RangeReadTest {
                             new AcceptorRequest.Copy(
                                     cluster.ballot(2), RangeCluster.state(2, "never chosen")));
                     cluster.store("k", 3, "new", cluster.primaryC);
-                    // The pages come from a and b, and every round has to hear c.
+                    // The pages come from primaries A and B, and every Paxos round needs a reply
+                    // from primary C.
                     cluster.shouldDrop =
                             (to, message) ->
                                     message instanceof ReadRange

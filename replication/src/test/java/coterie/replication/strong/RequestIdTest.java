@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** A write with a request id takes effect once, and always gets its first answer. */
+/**
+ * Tests that a write with a request id takes effect once, and that every retry gets the original
+ * response.
+ */
 class RequestIdTest {
 
     private static final List<String> NODES = List.of("n1", "n2", "n3");

@@ -42,7 +42,10 @@ class RestoredDirectoryTest {
         return cluster.count(Event.DATA_DIRECTORY_ROLLED_BACK);
     }
 
-    /** The copy is one write old, and keeps its files' identity, as a block-level snapshot does. */
+    /**
+     * Restores n1 from a snapshot that lacks only the last write. The files keep their file system
+     * identity, as with a block-level snapshot.
+     */
     private void writeThenRollBackN1(String coordinator) {
         cluster.stop("n3");
         cluster.advanceMillis(5_000);
@@ -77,7 +80,10 @@ class RestoredDirectoryTest {
         assertThat(read(cluster, "n1", "k")).isEqualTo("old");
     }
 
-    /** Only n2 has seen what the copy lacks, and n2 is down when the copy starts. */
+    /**
+     * Only n2 has witnessed the write that the copy lacks, and n2 is down when n1 starts on the
+     * copy.
+     */
     private void restoreN1WhileItsOnlyWitnessIsDown(boolean copiesFiles) {
         cluster.stop("n3");
         cluster.stop("n1");
@@ -109,7 +115,8 @@ class RestoredDirectoryTest {
     }
 
     /**
-     * The documented limit, which also shows that the test above depends on the files' identity.
+     * This is a documented limitation. It also shows that the previous test detects the copy by its
+     * changed file identity.
      */
     @Test
     void aBlockLevelRollbackGoesUndetectedWhileItsOnlyWitnessIsDown() {
@@ -176,7 +183,7 @@ class RestoredDirectoryTest {
         cluster.restoreDirectory("n3", copy);
         start("n2", "n3");
 
-        assertThat(detectedRollbacks()).as("of n3 alone").isEqualTo(1);
+        assertThat(detectedRollbacks()).as("only n3 is detected as rolled back").isEqualTo(1);
         assertThat(read(cluster, "n1", "k")).isEqualTo("new");
     }
 }

@@ -30,7 +30,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What clients see of strong keys, whichever node they ask. */
+/** Tests the client-visible behaviour of strong keys, through every node. */
 class StrongKeysTest {
 
     private static final List<String> NODES = List.of("n1", "n2", "n3", "n4");

@@ -23,7 +23,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What a listing makes of registers that do not count. */
+/** Tests listings when replicas have corrupt, obsolete or incomplete registers. */
 class StrongListingDataLossTest {
 
     private static final List<String> KEYS =
@@ -46,7 +46,7 @@ class StrongListingDataLossTest {
         return StrongScriptedCluster.listAllKeys(cluster, node, "", ListRequest.MAX_LIMIT);
     }
 
-    /** Has a replica hold something else under a key than it should. */
+    /** Modifies a key's register directly in the node's storage. */
     private void alterRegister(String node, String name, UnaryOperator<Register> change) {
         Key key = StrongScriptedCluster.key(name);
         updatePartition(
@@ -60,7 +60,7 @@ class StrongListingDataLossTest {
                 });
     }
 
-    /** Changes what a node holds in the partition of a key, if it takes part there. */
+    /** Updates the node's rows in the key's partition, if the node replicates it. */
     private void updatePartition(
             String node, Key key, BiConsumer<RegisterRows, PartitionState> change) {
         Function<RegisterRows, Boolean> update =
@@ -113,7 +113,7 @@ class StrongListingDataLossTest {
         }
 
         for (String node : NODES) {
-            assertThat(listKeysAt(node)).as("asked at %s", node).isEqualTo(KEYS);
+            assertThat(listKeysAt(node)).as("listing on %s", node).isEqualTo(KEYS);
         }
     }
 
@@ -157,7 +157,7 @@ class StrongListingDataLossTest {
         }
 
         for (String node : NODES) {
-            assertThat(listKeysAt(node)).as("asked at %s", node).isEqualTo(KEYS);
+            assertThat(listKeysAt(node)).as("listing on %s", node).isEqualTo(KEYS);
         }
     }
 }

@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Which strong keys a listing finds, whichever node is asked. */
+/** Tests listings of strong keys, through every node. */
 class StrongListingTest {
 
     private static final List<String> KEYS =
@@ -49,7 +49,7 @@ class StrongListingTest {
 
         List<String> remaining = KEYS.stream().filter(key -> !key.equals("k15")).toList();
         for (String node : NODES) {
-            assertThat(listKeysAt(node)).as("asked at %s", node).isEqualTo(remaining);
+            assertThat(listKeysAt(node)).as("listing on %s", node).isEqualTo(remaining);
         }
         assertThat(StrongScriptedCluster.listAllKeys(cluster, "n4", "k2", 3))
                 .isEqualTo(remaining.stream().filter(key -> key.startsWith("k2")).toList());
@@ -69,7 +69,7 @@ class StrongListingTest {
         cluster.advanceMillis(20);
 
         for (String node : NODES) {
-            assertThat(listKeysAt(node)).as("asked at %s", node).isEqualTo(KEYS.subList(10, 20));
+            assertThat(listKeysAt(node)).as("listing on %s", node).isEqualTo(KEYS.subList(10, 20));
         }
     }
 
@@ -130,7 +130,7 @@ class StrongListingTest {
         cluster.advanceMillis(20);
 
         for (String node : NODES) {
-            assertThat(listKeysAt(node)).as("asked at %s", node).isEqualTo(KEYS);
+            assertThat(listKeysAt(node)).as("listing on %s", node).isEqualTo(KEYS);
         }
     }
 
@@ -205,9 +205,9 @@ class StrongListingTest {
     }
 
     /**
-     * What happens, one after the other.
+     * A random sequence of writes and deletes, with one outage.
      *
-     * @param downNode the node that is away from one step to another
+     * @param downNode the node that is down from {@code crashStep} until {@code restartStep}
      */
     private record Schedule(
             int nodes,
@@ -275,7 +275,7 @@ class StrongListingTest {
                             assertThat(
                                             StrongScriptedCluster.listAllKeys(
                                                     cluster, node, "", schedule.limit()))
-                                    .as("asked at %s", node)
+                                    .as("listing on %s", node)
                                     .containsExactlyElementsOf(model);
                         }
                     }

@@ -32,17 +32,17 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of registers that nobody reads, and of those whose replicas are lost. */
+/** Tests background repair and purging of registers, and recovery from lost replicas. */
 class StrongRepairTest {
 
     private static final List<String> NODES = List.of("n1", "n2", "n3");
 
-    /** After which a node has swept of its own accord. */
+    /** Long enough for a scheduled sweep to run. */
     private static final long SWEEP_WAIT_MILLIS = 3 * SweepScheduler.START_DELAY_NANOS / 1_000_000;
 
     private final ScriptedCluster cluster = StrongScriptedCluster.bootstrap(NODES.size());
 
-    /** The values that the node has voted for, or heard of. */
+    /** The values in the node's registers, whether it voted for them or copied them. */
     private List<String> storedValues(String node) {
         return registerRows(cluster, node).stream()
                 .flatMap(entry -> Stream.ofNullable(StoredRegister.decode(entry.row())))
@@ -149,7 +149,7 @@ class StrongRepairTest {
         assertThat(read(cluster, "n1", "k")).isEqualTo("v");
     }
 
-    /** So it is after {@code recover}. */
+    /** The {@code recover} command skips epochs like this. */
     @Test
     void replicasThatSkipEpochsKeepTheirRegisters() {
         putOrDelete(cluster, "n1", "k", "v");
@@ -325,7 +325,11 @@ class StrongRepairTest {
         assertThat(cluster.node("n1").strongKeys().strongStatus().waitingKeys()).isZero();
     }
 
-    /** Or each write to a neighbour would raise it above the ballot of the next repair. */
+    /**
+     * Until its promise is stored, a corrupt register counts as having promised the partition's
+     * highest ballot. Writes to other keys keep raising that ballot, so a repair might never
+     * succeed.
+     */
     @Test
     void corruptRegisterStoresItsPromiseAtItsFirstRejection() {
         String node = primaries(cluster, "k").getLast();

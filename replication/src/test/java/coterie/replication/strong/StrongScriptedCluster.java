@@ -23,7 +23,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Nodes with strong keys, and a client that changes and lists those of one bucket. */
+/**
+ * Static methods that set up a {@link ScriptedCluster} for strong keys, and read, write and list
+ * the keys of one bucket.
+ */
 final class StrongScriptedCluster {
 
     static final List<String> NODES = List.of("n1", "n2", "n3", "n4");
@@ -35,14 +38,14 @@ final class StrongScriptedCluster {
         return Key.of("b", name.getBytes(UTF_8));
     }
 
-    /** Has the cluster agree on each disk that the node has. */
+    /** Records the node's disk id in the cluster metadata, now and whenever it changes. */
     static void registerDisk(ScriptedCluster cluster, String node) {
         cluster.node(node)
                 .loadDiskId(disk ->
                         cluster.applyMetadata(new Command.SetDisk(ScriptedCluster.id(node), disk)));
     }
 
-    /** A cluster of so many nodes. */
+    /** Starts a cluster whose disks are all registered. */
     static ScriptedCluster bootstrap(int nodes) {
         ScriptedCluster cluster = new ScriptedCluster(nodes, 4);
         NODES.subList(0, nodes).forEach(node -> registerDisk(cluster, node));
@@ -50,7 +53,7 @@ final class StrongScriptedCluster {
         return cluster;
     }
 
-    /** What the client heard, once it has heard it. */
+    /** Advances time until the list has its single outcome, and returns that outcome. */
     static <T> T awaitOutcome(ScriptedCluster cluster, List<T> outcomes) {
         for (int tries = 0; outcomes.isEmpty() && tries < 600; tries++) {
             cluster.advanceMillis(10);
@@ -60,9 +63,9 @@ final class StrongScriptedCluster {
     }
 
     /**
-     * Has a node write a key.
+     * Writes a key through the node, and asserts success.
      *
-     * @param value null to delete it
+     * @param value null to delete the key
      */
     static void putOrDelete(
             ScriptedCluster cluster, String node, String key, @Nullable String value) {
@@ -70,7 +73,7 @@ final class StrongScriptedCluster {
                 .isInstanceOf(StrongOutcome.Changed.class);
     }
 
-    /** A write without a condition; a delete where there is no value. */
+    /** A null value makes the write a delete. */
     static Change unconditionalWrite(@Nullable String value, @Nullable String requestId) {
         Value content =
                 value == null
@@ -79,7 +82,7 @@ final class StrongScriptedCluster {
         return new Change(Condition.Always.ALWAYS, content, requestId);
     }
 
-    /** Sends a request, whose outcome will be in the list. */
+    /** Sends a request, and returns the list that will receive its outcome. */
     static List<StrongOutcome> send(
             ScriptedCluster cluster, String node, String key, StrongRequest.Action action) {
         List<StrongOutcome> outcomes = new ArrayList<>();
@@ -109,14 +112,14 @@ final class StrongScriptedCluster {
                 .toList();
     }
 
-    /** Starts a node that takes part in strong keys. */
+    /** Starts a node, and registers its disk. */
     static void start(ScriptedCluster cluster, String node) {
         cluster.start(node);
         registerDisk(cluster, node);
         cluster.advanceMillis(100);
     }
 
-    /** The cells under keys that the node's storage holds. */
+    /** The register rows of all keys in the node's storage. */
     static List<RegisterRowScan.Entry> registerRows(ScriptedCluster cluster, String node) {
         List<RegisterRowScan.Entry> rows = new ArrayList<>();
         for (PartitionId partition : cluster.membership().ring().partitioner().all()) {
@@ -129,7 +132,7 @@ final class StrongScriptedCluster {
         return rows;
     }
 
-    /** Has each of the nodes make a round of anti-entropy. */
+    /** Runs an anti-entropy round on each of the nodes. */
     static void sweep(ScriptedCluster cluster, List<String> nodes) {
         for (String node : nodes) {
             cluster.node(node).repair().startRound(_ -> {});

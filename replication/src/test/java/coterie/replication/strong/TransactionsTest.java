@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Transactions on whole nodes, one schedule each. */
+/** Tests transactions on real nodes, with one scripted scenario per test. */
 class TransactionsTest {
 
     private static final List<String> ALL_NODES = List.of("n1", "n2", "n3");
@@ -99,7 +99,10 @@ class TransactionsTest {
                                 .state());
     }
 
-    /** A name whose key n1 does not propose, so that all that n1 asks of it is a message. */
+    /**
+     * Finds a name whose key has a proposer other than n1, so that the test can intercept n1's
+     * requests for it.
+     */
     private String nameNotProposedByN1(String prefix, Function<String, Key> keyOf) {
         return IntStream.range(0, 100)
                 .mapToObj(i -> prefix + i)
@@ -112,7 +115,10 @@ class TransactionsTest {
                 .orElseThrow();
     }
 
-    /** Lets n1 die once it holds the keys, before or after its commit, and returns the id. */
+    /**
+     * Crashes n1 while its transaction holds the keys, before or after the commit. Returns the
+     * transaction id.
+     */
     private String crashCoordinatorHoldingKeys(
             boolean hasCommitted, @Nullable FencingToken fencingToken, Part... parts) {
         cluster.setMessageFilter((_, message) ->
@@ -404,7 +410,10 @@ class TransactionsTest {
         putOrDelete(cluster, "n2", "a", null);
     }
 
-    /** Sends requests for one key, and returns by how many places one was served out of order. */
+    /**
+     * Sends many requests for one key, and returns the largest distance between a request's send
+     * order and its completion order.
+     */
     private int maxReorderingOnAHotKey() {
         List<Integer> completionOrder = new ArrayList<>();
         List<Object> outcomes = new ArrayList<>();
@@ -446,7 +455,8 @@ class TransactionsTest {
 
     @Test
     void requestsForAHotKeyAreServedInTheirOrderOfArrival() {
-        // A request reaches the proposer a few milliseconds earlier or later, by its kind and node.
+        // Some reordering is expected: the time to reach the proposer depends on the request's kind
+        // and node.
         assertThat(maxReorderingOnAHotKey()).isLessThanOrEqualTo(6);
     }
 
@@ -476,7 +486,10 @@ class TransactionsTest {
         assertThat(maxReorderingOnAHotKey()).isGreaterThan(20);
     }
 
-    /** Clean-ups, repairs and archiving all read their registers in such rounds. */
+    /**
+     * Transaction cleanup, repair and receipt archiving all load registers through Paxos rounds
+     * like this one.
+     */
     @Test
     void roundOnALargeRegisterWaitsUntilTheNodeHasFreeMemory() {
         String proposer = StrongScriptedCluster.primaries(cluster, "large").getFirst();

@@ -28,7 +28,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Promises that are not synced, on whole nodes. Hand-made requests go from n2 to n1. */
+/**
+ * Tests in-memory Paxos promises on real nodes. The tests inject acceptor requests into n1 as if n2
+ * had sent them.
+ */
 class VolatilePromiseTest {
 
     private final ScriptedCluster cluster = new ScriptedCluster(3, 1);
@@ -38,7 +41,8 @@ class VolatilePromiseTest {
         List.of("n1", "n2", "n3")
                 .forEach(node -> StrongScriptedCluster.registerDisk(cluster, node));
         cluster.advanceMillis(15_000);
-        putOrDelete(cluster, "n1", "first", "stores the bound");
+        /* The first write stores the partition's promise ceiling. */ putOrDelete(
+                cluster, "n1", "first", "stores the ceiling");
         cluster.advanceMillis(100);
     }
 

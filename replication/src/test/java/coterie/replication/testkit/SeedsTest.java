@@ -15,7 +15,7 @@ class SeedsTest {
         assertThat(Seeds.parse("7")).containsExactly(7L);
     }
 
-    /** A typing error must not yield a passing run of no seeds. */
+    /** A mistyped range must fail, rather than run zero seeds and pass. */
     @ParameterizedTest
     @ValueSource(strings = {"5..3", "1-100", "..4", "many"})
     void invalidRangeIsRejectedWithItsTextInTheMessage(String text) {

@@ -13,7 +13,7 @@ class ElapsedTimeTest {
 
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
-    /** The kernel's own account of the time since the boot, which has that of all sleep in it. */
+    /** The time since boot according to the kernel, including time spent suspended. */
     private static long uptimeNanos() throws IOException {
         String uptime = Files.readString(Path.of("/proc/uptime"));
         double seconds = Double.parseDouble(uptime.substring(0, uptime.indexOf(' ')));

@@ -18,7 +18,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What anybody may send to the peer port. */
+/** Fuzzes the input that an unauthenticated caller can send to the peer port. */
 @Tag("fuzzing")
 class HandshakeFuzzTest {
 

@@ -169,7 +169,10 @@ class HandshakeTest {
                                         + " for n2 than n1, which was given h:3"));
     }
 
-    /** The cluster knows where its members are by now, and the list of its founding does not. */
+    /**
+     * A member's address has changed since bootstrap, so the original list of initial members is
+     * out of date.
+     */
     @Test
     void formedClusterAcceptsWipedInitialMemberThatListsCurrentAddresses() throws Exception {
         byte[] hello = helloOf(settingsWithInitialMembers(N2, 3));
@@ -187,7 +190,10 @@ class HandshakeTest {
                 .isInstanceOf(Handshake.Accepted.class);
     }
 
-    /** Told where all are found now: this node at the address that it gives in its handshakes. */
+    /**
+     * Returns settings whose initial members have their current addresses. For n1 that is its
+     * advertised address.
+     */
     private static PeerSettings settingsWithCurrentAddresses(PeerSettings n1Settings, NodeId self) {
         return new PeerSettings(
                 n1Settings.clusterId(),
@@ -207,7 +213,7 @@ class HandshakeTest {
         return new Handshake(settings, peers, 1, () -> List.of(1L), () -> Epoch.FIRST);
     }
 
-    /** Both were founded by the same list of names. */
+    /** Both clusters were bootstrapped with the same node names. */
     @Test
     void rejectsNodeWithSameBootstrapIdButDifferentClusterId() throws Exception {
         PeerSettings remoteSettings = fixture.settings(N2);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What comes over the peer port and should not. In each case a good peer is served as before. */
+/** Tests invalid input on the peer port. After each test, a valid peer must still be served. */
 class HostilePeerTest {
 
     private final TransportFixture fixture = new TransportFixture();
@@ -205,7 +205,7 @@ class HostilePeerTest {
         TransportFixture.awaitCondition(this::isAccepted);
     }
 
-    /** A connection whose request waits for its answer. */
+    /** Opens a connection with a request that stays pending. */
     private RawPeer sendNonMemberRequest() throws Exception {
         node.setNonMemberListener((_, _, responder) -> pendingResponders.add(responder));
         RawPeer nonMember = new RawPeer(fixture.address(N1));

@@ -33,7 +33,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Three whole nodes of two shards each over real sockets; their storage alone is in memory. */
+/**
+ * Tests three real nodes with two shards each over real sockets. Only their storage is simulated.
+ */
 class NodesOverSocketsTest {
 
     private static final Ring RING =
@@ -71,7 +73,7 @@ class NodesOverSocketsTest {
         return new StartedNode(node, transport);
     }
 
-    /** Starts all three and waits until each has found the others. */
+    /** Starts all three nodes, and waits until they are connected to each other. */
     private List<StartedNode> startAll() throws Exception {
         List<StartedNode> nodes = List.of(start(N1), start(N2), start(N3));
         for (StartedNode node : nodes) {
@@ -81,7 +83,8 @@ class NodesOverSocketsTest {
     }
 
     private static void awaitConnected(StartedNode node, int peers) throws Exception {
-        // A peer that is connected but has answered no ping yet is stood in for by others.
+        // Being connected is not enough: until a peer has replied to a ping, requests use fallbacks
+        // instead of it.
         TransportFixture.awaitCondition(() ->
                 node.transport().peers().stream()
                                 .filter(PeerStatus::connected)

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** One request to a member, over real sockets. */
+/** Tests requests from a non-member to a member, over real sockets. */
 class NonMemberCallTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -65,7 +65,7 @@ class NonMemberCallTest {
                 return failure;
             }
         }
-        throw new AssertionError("it should fail as calls do, and is " + call);
+        throw new AssertionError("expected a NonMemberCall.Failure: call=" + call);
     }
 
     private static long rejections(PeerTransport member, RejectionReason reason) {
@@ -150,7 +150,7 @@ class NonMemberCallTest {
     @Test
     void isRejectedWhenTheResponseIsTooLong() throws Exception {
         PeerTransport member = startMember(TransportFixture.LIMITS);
-        Future<byte[]> call = send("all of it?");
+        Future<byte[]> call = send("request");
         RecordingPeerListener.await(receivedRequests)
                 .responder()
                 .accept(new byte[NonMemberListener.MAX_RESPONSE_BYTES + 1]);
@@ -163,10 +163,11 @@ class NonMemberCallTest {
     @Test
     void isRejectedWhenTheHandlerTimesOutAndLateResponseIsDiscarded() throws Exception {
         PeerTransport member = startMember(limitsWithResponseTimeout(Duration.ofMillis(1)));
-        Future<byte[]> call = send("anybody?");
+        Future<byte[]> call = send("first request");
         assertThat(failureOf(call).rejection()).isEqualTo(RejectionReason.NO_RESPONSE);
         RecordingPeerListener.await(receivedRequests).responder().accept(new byte[1]);
-        assertThat(failureOf(send("again?")).rejection()).isEqualTo(RejectionReason.NO_RESPONSE);
+        assertThat(failureOf(send("second request")).rejection())
+                .isEqualTo(RejectionReason.NO_RESPONSE);
         assertThat(rejections(member, RejectionReason.NO_RESPONSE)).isEqualTo(2);
     }
 
@@ -185,7 +186,7 @@ class NonMemberCallTest {
     void onlyTheFirstResponseIsSent() throws Exception {
         startMember(TransportFixture.LIMITS);
         try (RawPeer nonMember = RawPeer.withSmallReceiveBuffer(fixture.address(N1))) {
-            nonMember.write(NonMemberFrame.encodeRequest("which?".getBytes(UTF_8)).getBytes());
+            nonMember.write(NonMemberFrame.encodeRequest("request".getBytes(UTF_8)).getBytes());
             ReceivedRequest request = RecordingPeerListener.await(receivedRequests);
             byte[] first = new byte[NonMemberListener.MAX_RESPONSE_BYTES];
             request.responder().accept(first);
@@ -202,9 +203,9 @@ class NonMemberCallTest {
         startMember(TransportFixture.LIMITS);
         assertThat(failureOf(send(new byte[1], Duration.ofMillis(20))))
                 .hasMessage(fixture.address(N1) + " did not respond within 20 ms");
-        // What is said to one who has hung up goes nowhere.
+        // A response to a caller that has disconnected is discarded.
         RecordingPeerListener.await(receivedRequests).responder().accept(new byte[1]);
-        Future<byte[]> call = send("still there?");
+        Future<byte[]> call = send("second request");
         RecordingPeerListener.await(receivedRequests).responder().accept(new byte[] {1});
         assertThat(TransportFixture.await(call)).containsExactly(1);
     }
@@ -215,7 +216,7 @@ class NonMemberCallTest {
         List<Future<byte[]>> calls = new ArrayList<>();
         List<ReceivedRequest> requests = new ArrayList<>();
         for (int i = 0; i < NonMemberRequestCounter.MAX_IN_PROGRESS; i++) {
-            calls.add(send("question " + i));
+            calls.add(send("request " + i));
             requests.add(RecordingPeerListener.await(receivedRequests));
         }
         assertThat(failureOf(send("one more")).rejection()).isEqualTo(RejectionReason.OVERLOADED);
@@ -224,9 +225,9 @@ class NonMemberCallTest {
         for (int i = 0; i < calls.size(); i++) {
             assertThat(TransportFixture.await(calls.get(i)))
                     .asString(UTF_8)
-                    .isEqualTo("question " + i);
+                    .isEqualTo("request " + i);
         }
-        // The places are free again, those of the answered and those of whoever hung up.
+        // A slot is freed when the response is sent, and also when the caller disconnects.
         for (int i = 0; i < NonMemberRequestCounter.MAX_IN_PROGRESS; i++) {
             try (RawPeer disconnectingCaller = new RawPeer(fixture.address(N1))) {
                 disconnectingCaller.write(NonMemberFrame.encodeRequest(new byte[1]).getBytes());
@@ -237,7 +238,7 @@ class NonMemberCallTest {
     }
 
     private boolean isRequestServed() throws Exception {
-        Future<byte[]> call = send("free?");
+        Future<byte[]> call = send("request");
         TransportFixture.awaitCondition(() -> call.isComplete() || !receivedRequests.isEmpty());
         if (call.isComplete()) {
             return false;
@@ -262,7 +263,8 @@ class NonMemberCallTest {
 
     @Test
     void failsOnMalformedResponse() throws Exception {
-        // Another length than any answer's, no handshake, a welcome, a part, and another protocol.
+        // In order: an oversized frame, no magic number, a welcome, a truncated payload, another
+        // protocol version, and a truncated frame.
         assertThat(failureForResponse("00800011")).hasMessageContaining("a frame of 8388625 bytes");
         assertThat(failureForResponse("00000004" + "48545450"))
                 .hasMessageContaining("magic number");
@@ -282,7 +284,7 @@ class NonMemberCallTest {
                         fixture.address(N1).port(),
                         1,
                         InetAddress.getByName(fixture.address(N1).host()))) {
-            Future<byte[]> call = send("what?");
+            Future<byte[]> call = send("request");
             try (RawPeer member = new RawPeer(server.accept())) {
                 member.readFrame();
                 member.write(HexFormat.of().parseHex(hex));

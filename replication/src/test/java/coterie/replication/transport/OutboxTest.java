@@ -129,8 +129,8 @@ class OutboxTest {
     }
 
     /**
-     * The peer accepts the connection and then reads nothing: what the system's buffers do not take
-     * has to wait.
+     * The peer accepts the connection and then reads nothing, so the backlog fills once the socket
+     * buffers are full.
      */
     @Test
     void dropsMessagesWhenThePeerStopsReading() throws Exception {

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 
 class OutgoingConnectionTest {
 
-    /** A node that stops closes its client while attempts may still be queued on the loops. */
+    /**
+     * A node that shuts down closes its NetClient while connection attempts may still be queued on
+     * the event loops.
+     */
     @Test
     void connectAttemptAfterNetClientIsClosedFailsWithoutThrowing() throws Exception {
         Vertx vertx = Vertx.vertx();

@@ -62,7 +62,10 @@ class PeerAuthenticatorTest {
         }
     }
 
-    /** The first neither lets the second in nor speaks to it. */
+    /**
+     * Asserts that the first node neither accepts a connection from the second, nor establishes one
+     * to it.
+     */
     private static void assertRejects(PeerAuthenticator first, PeerAuthenticator second)
             throws Exception {
         try (TransportFixture fixture = new TransportFixture()) {

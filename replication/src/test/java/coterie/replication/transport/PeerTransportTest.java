@@ -125,8 +125,8 @@ class PeerTransportTest {
     }
 
     /**
-     * The port is one, and which loop accepts a connection is chance; it is drawn again until it
-     * fits.
+     * All loops share one port, and any of them may accept a connection, so the caller redials
+     * until the indexes match.
      */
     @Test
     void connectsShardsWithTheSameIndex() throws Exception {
@@ -279,7 +279,7 @@ class PeerTransportTest {
     @Test
     void dropsMessageToAnUnknownNode() throws Exception {
         PeerTransport n1 = fixture.start(fixture.settings(N1), listener1);
-        send(n1, new NodeId("stranger"), ping(1));
+        send(n1, new NodeId("unknown"), ping(1));
         send(n1, N1, ping(2));
         assertThat(listener1.nextMessage().message()).isEqualTo(ping(2));
         assertThat(n1.statistics().droppedSends()).isEqualTo(1);

@@ -15,7 +15,9 @@ import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What is said of peers while connections of theirs are still being closed elsewhere. */
+/**
+ * Tests the listener's events when members change while their old connections are still closing.
+ */
 class PeersTest {
 
     private static final Map<NodeId, HostPort> MEMBERS =
@@ -63,7 +65,8 @@ class PeersTest {
         n2.onOutgoingOpened(GREETING);
         n2.onOutgoingClosed();
         n2.onConnectFailed(
-                n2.address(), new Handshake.RejectedByPeer(RejectionReason.FORMER_MEMBER, "you"));
+                n2.address(),
+                new Handshake.RejectedByPeer(RejectionReason.FORMER_MEMBER, "removed"));
         n2.retryConnections();
         n2.onMessage(new Gossip.Ping(1, Epoch.FIRST, 0, List.of()));
         peers.notifyConnected(N1);
@@ -95,7 +98,7 @@ class PeersTest {
         assertThat(peers.all()).extracting(Peer::id).containsExactly(N2, N3);
     }
 
-    /** A machine gets another address, and says so before the members have agreed on it. */
+    /** A peer announces its new address before the cluster metadata has it. */
     @Test
     void peerIsKeptWhenMetadataConfirmsItsAlternateAddress() {
         Peer n2 = peer(N2);
@@ -105,7 +108,7 @@ class PeersTest {
         n2.setAlternateAddress(newAddress, true);
         assertThat(n2.address()).isEqualTo(newAddress);
         n2.onConnectFailed(newAddress, null);
-        assertThat(n2.address()).as("in turns").isEqualTo(oldAddress);
+        assertThat(n2.address()).as("the two addresses alternate").isEqualTo(oldAddress);
         n2.onConnectFailed(oldAddress, null);
         n2.onOutgoingOpened(GREETING);
         peers.setMembers(Map.of(N2, newAddress, N3, new HostPort("h", 3)), Set.of());

@@ -14,7 +14,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.util.List;
 
-/** A bare socket that speaks the wire format, well or badly. */
+/** A blocking socket with which tests send valid or invalid frames of the peer protocol. */
 final class RawPeer implements AutoCloseable {
 
     private static final int READ_TIMEOUT_MILLIS = 20_000;
@@ -32,7 +32,6 @@ final class RawPeer implements AutoCloseable {
         in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
     }
 
-    /** One that has little room for what it does not read. */
     static RawPeer withSmallReceiveBuffer(HostPort address) throws IOException {
         Socket socket = new Socket();
         socket.setReceiveBufferSize(FrameReader.HANDSHAKE_LIMIT_BYTES);
@@ -50,7 +49,7 @@ final class RawPeer implements AutoCloseable {
                 () -> Epoch.FIRST);
     }
 
-    /** Says hello as such a node, and reads the answer. */
+    /** Sends the hello of a node with these settings, and reads the response. */
     Handshake.Result sendHello(PeerSettings settings, PeerSettings expected) throws Exception {
         Handshake handshake = handshake(settings);
         write(handshake.hello(0).getBytes());
@@ -58,7 +57,7 @@ final class RawPeer implements AutoCloseable {
         return handshake.readWelcome(expected.self(), response, 0, response.length);
     }
 
-    /** Reads the other side's hello and welcomes it as such a node. */
+    /** Reads the other side's hello, and sends the welcome of a node with these settings. */
     void acceptHello(PeerSettings settings) throws Exception {
         Handshake handshake = handshake(settings);
         byte[] hello = readFrame();
@@ -70,7 +69,7 @@ final class RawPeer implements AutoCloseable {
         socket.getOutputStream().write(bytes);
     }
 
-    /** Writes a frame around the bytes. */
+    /** Writes the bytes with a length prefix. */
     void writeFrame(byte[] bytes) throws IOException {
         byte[] frame = new byte[FrameReader.HEADER_BYTES + bytes.length];
         FrameReader.putLength(frame, 0, bytes.length);
@@ -90,12 +89,15 @@ final class RawPeer implements AutoCloseable {
         return frame;
     }
 
-    /** All that comes until the other side closes the connection. */
+    /** Reads until the other side closes the connection. */
     byte[] readAll() throws IOException {
         return in.readAllBytes();
     }
 
-    /** Whether the other side closes the connection; waits for it, and skips what comes before. */
+    /**
+     * Discards input until the other side closes the connection. Throws if the read times out
+     * first.
+     */
     boolean isClosedByPeer() throws IOException {
         try {
             while (true) {

@@ -10,10 +10,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A listener that keeps what it hears, for a test to wait for. */
+/** Records messages and connection events, so that a test can wait for them. */
 class RecordingPeerListener implements PeerListener {
 
-    /** After which a test gives up on what will not come; far beyond what anything here takes. */
+    /** Far longer than any operation in these tests takes. */
     private static final long TIMEOUT_SECONDS = 20;
 
     final BlockingQueue<Received> messages = new LinkedBlockingQueue<>();
@@ -38,20 +38,20 @@ class RecordingPeerListener implements PeerListener {
 
     @Override
     public void onRejectedAsFormerMember(NodeId peer, String detail) {
-        connectionEvents.add("turned away by " + peer + ": " + detail);
+        connectionEvents.add("rejected by " + peer + ": " + detail);
     }
 
-    /** The next message; waits for it. */
+    /** Waits for the next message. */
     Received nextMessage() throws InterruptedException {
         return await(messages);
     }
 
-    /** The next change of contact; waits for it. */
+    /** Waits for the next connection event. */
     String nextConnectionEvent() throws InterruptedException {
         return await(connectionEvents);
     }
 
-    /** Waits for a change of contact, whatever comes before it. */
+    /** Waits for the given connection event, and discards earlier events. */
     void waitFor(String event) throws InterruptedException {
         String next = nextConnectionEvent();
         while (!next.equals(event)) {
@@ -61,7 +61,7 @@ class RecordingPeerListener implements PeerListener {
 
     static <T> T await(BlockingQueue<T> queue) throws InterruptedException {
         @Nullable T next = queue.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        assertThat(next).as("nothing came").isNotNull();
+        assertThat(next).as("timed out waiting for an element").isNotNull();
         return next;
     }
 }

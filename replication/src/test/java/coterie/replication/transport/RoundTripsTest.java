@@ -20,7 +20,10 @@ class RoundTripsTest {
     private static final int ROUND_TRIP_COUNT = 100_000;
     private static final int IN_FLIGHT = 256;
 
-    /** A node that counts answers, sending one request more for each, and answers requests. */
+    /**
+     * Replies to requests. For each reply that it receives, it counts a round trip and sends
+     * another request.
+     */
     private static final class Echo implements PeerListener {
 
         private final CountDownLatch done = new CountDownLatch(ROUND_TRIP_COUNT);
@@ -65,7 +68,7 @@ class RoundTripsTest {
         public void onRejectedAsFormerMember(NodeId peer, String detail) {}
     }
 
-    /** Not a benchmark: prints a number to look at when something has become slow. */
+    /** Not a benchmark, but prints a timing that helps to diagnose slowdowns. */
     @Test
     void completesManyConcurrentSmallRoundTrips() throws Exception {
         try (TransportFixture fixture = new TransportFixture()) {
@@ -91,7 +94,7 @@ class RoundTripsTest {
             long elapsedNanos = System.nanoTime() - startNanos;
             TransportStatistics statistics = n1.statistics();
             System.out.printf(
-                    "%d round trips, %d in flight: %.2f µs each, %.1f frames a write%n",
+                    "%d round trips, %d in flight: %.2f µs each, %.1f frames per write%n",
                     ROUND_TRIP_COUNT,
                     IN_FLIGHT,
                     elapsedNanos / 1e3 / ROUND_TRIP_COUNT,

@@ -15,7 +15,7 @@ public record TestCertificateAuthority(X509Bundle root) {
                         .buildSelfSigned());
     }
 
-    /** For loopback, with the first name as its CN and the others as DNS names. */
+    /** Issues a certificate that is also valid for the loopback address. */
     public X509Bundle issueCertificate(String commonName, String... dnsNames) throws Exception {
         CertificateBuilder builder =
                 new CertificateBuilder().subject("CN=" + commonName).addSanIpAddress("127.0.0.1");

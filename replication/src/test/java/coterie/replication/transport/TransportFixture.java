@@ -23,7 +23,10 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** Three nodes' names and free ports, and transports for them that are closed at the end. */
+/**
+ * Provides ids and free ports for three nodes, creates their transports, and closes them after the
+ * test.
+ */
 final class TransportFixture implements AutoCloseable {
 
     static final ClusterId CLUSTER = new ClusterId("00000000c07e21e0");
@@ -50,8 +53,8 @@ final class TransportFixture implements AutoCloseable {
     private final List<PeerTransport> transports = new ArrayList<>();
 
     /**
-     * Three ports that nobody listens on. They lie below those that the system gives to outgoing
-     * connections, so that none of these takes one before its node does.
+     * Finds three free ports below the ephemeral range, so that no outgoing connection can take one
+     * before its node binds it.
      */
     private static Map<NodeId, HostPort> freeAddresses() {
         Map<NodeId, HostPort> addresses = new TreeMap<>();
@@ -73,7 +76,7 @@ final class TransportFixture implements AutoCloseable {
         }
     }
 
-    /** A loop lets go of a port it has closed only when it next looks at its sockets. */
+    /** An event loop releases a closed port only when it next polls its sockets. */
     private static void awaitFree(HostPort bind) {
         long startNanos = System.nanoTime();
         while (!isFree(bind.port())) {
@@ -84,12 +87,12 @@ final class TransportFixture implements AutoCloseable {
         }
     }
 
-    /** Waits until it is so; fails if that takes beyond all reason. */
+    /** Waits until the condition is true, and fails after a timeout. */
     static void awaitCondition(Callable<Boolean> condition) throws Exception {
         long startNanos = System.nanoTime();
         while (!condition.call()) {
             assertThat(System.nanoTime() - startNanos)
-                    .as("waited in vain")
+                    .as("timed out waiting for the condition")
                     .isLessThan(WAIT_TIMEOUT_NANOS);
             Thread.onSpinWait();
         }
@@ -98,12 +101,12 @@ final class TransportFixture implements AutoCloseable {
     HostPort address(NodeId node) {
         HostPort address = addresses.get(node);
         if (address == null) {
-            throw new IllegalArgumentException("no address of " + node);
+            throw new IllegalArgumentException("no address configured for " + node);
         }
         return address;
     }
 
-    /** What a node of the cluster is told. */
+    /** The default settings of a node. */
     PeerSettings settings(NodeId self) {
         return settings(CLUSTER, self, LIMITS);
     }

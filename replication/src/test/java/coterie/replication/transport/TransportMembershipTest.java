@@ -22,11 +22,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Peers that are added, removed and moved while the transport runs, over real sockets. */
+/** Tests adding, removing and moving peers while the transport runs, over real sockets. */
 class TransportMembershipTest {
 
     private static final String FORMER_MEMBER_REJECTION =
-            "turned away by n1: node n2 has left the cluster or was removed, and its id cannot be reused";
+            "rejected by n1: node n2 has left the cluster or was removed, and its id cannot be reused";
 
     private final TransportFixture fixture = new TransportFixture();
     private final RecordingPeerListener listener1 = new RecordingPeerListener();
@@ -47,7 +47,6 @@ class TransportMembershipTest {
         loop.mailbox().post(() -> loop.environment().send(to, message));
     }
 
-    /** The settings of a node that knows nobody but itself and these. */
     private PeerSettings settingsWithPeers(NodeId self, NodeId... others) {
         PeerSettings defaults = fixture.settings(self);
         return new PeerSettings(
@@ -158,7 +157,7 @@ class TransportMembershipTest {
                 rejectingPeer.readFrame();
                 rejectingPeer.write(
                         HandshakeFrame.rejection(RejectionReason.FORMER_MEMBER, "gone").getBytes());
-                listener2.waitFor("turned away by n1: gone");
+                listener2.waitFor("rejected by n1: gone");
             }
             send(n2, 0, N1, ping(1));
             TransportFixture.awaitCondition(() -> n2.statistics().droppedSends() == 1);

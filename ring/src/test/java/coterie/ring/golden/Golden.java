@@ -7,15 +7,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Compares a text with the file that holds what it ought to be, below {@code src/test/resources} of
- * the module.
+ * Compares a test's output with a golden file under the module's {@code src/test/resources}.
  *
- * <p>Where they differ it shows how, and the one command that takes the text for right and writes
- * the file again, to be reviewed as any other change.
+ * <p>On a mismatch, it reports a diff and the command that regenerates the file. Review a
+ * regenerated file like any other change.
  */
 public final class Golden {
 
-    /** Names the system property that makes a test write its files instead of comparing them. */
+    /**
+     * The system property that makes tests regenerate their golden files instead of comparing them.
+     */
     public static final String REWRITE = "golden.rewrite";
 
     /** Tests run in their module's directory. */
@@ -26,11 +27,12 @@ public final class Golden {
     private Golden() {}
 
     /**
-     * Compares, or writes where {@value #REWRITE} is {@code true}.
+     * Compares the output with the file, or overwrites the file if {@value #REWRITE} is {@code
+     * true}.
      *
-     * @param test whose text it is
-     * @param file its path below {@code src/test/resources}
-     * @throws AssertionError where they differ
+     * @param test the calling test class
+     * @param file the golden file's path under {@code src/test/resources}
+     * @throws AssertionError if the output differs from the file
      */
     public static void check(Class<?> test, String file, String actual) throws IOException {
         Path path = RESOURCES.resolve(file);
@@ -43,7 +45,7 @@ public final class Golden {
         if (!expected.equals(actual)) {
             throw new AssertionError(
                     """
-                    %s is not what the test made:
+                    %s differs from the test's output:
                     %s
                     If the new text is right, this writes it:
                     mvn -o -pl %s -am test -Dtest=%s -D%s=true
@@ -57,7 +59,10 @@ public final class Golden {
         }
     }
 
-    /** Every line of either text, those of the first alone after a minus, the second's a plus. */
+    /**
+     * Returns a line diff, with {@code -} before missing lines and {@code +} before unexpected
+     * lines.
+     */
     static String difference(String expected, String actual) {
         List<String> before = expected.lines().toList();
         List<String> after = actual.lines().toList();
@@ -79,7 +84,7 @@ public final class Golden {
         return String.join("\n", lines);
     }
 
-    /** How many lines the longest common subsequence has, from each pair of places on. */
+    /** Returns the length of the longest common subsequence for each pair of suffixes. */
     private static int[][] commonSubsequenceLengths(List<String> before, List<String> after) {
         int[][] common = new int[before.size() + 1][after.size() + 1];
         for (int i = before.size() - 1; i >= 0; i--) {

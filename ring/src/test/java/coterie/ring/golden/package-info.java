@@ -1,7 +1,5 @@
 /**
- * Golden texts: what a test makes, held against a reviewed file of the same.
- *
- * <p>Knows nothing of what the texts say.
+ * Golden-file testing: compares a test's text output with a reviewed file of the expected output.
  */
 @NullMarked
 package coterie.ring.golden;

@@ -10,9 +10,9 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * Feeds a parser damaged copies of sound inputs. It may take each or reject it in its own way, and
- * must do nothing else. {@code -Dfuzz.inputs} says how many; a failure names its seed, as that of
- * any {@link Property} does.
+ * A mutation fuzzer that feeds a parser corrupted copies of valid inputs. The parser must either
+ * accept each input or throw an allowed exception. {@code -Dfuzz.inputs} sets the number of inputs.
+ * A failure reports its seed, as with any {@link Property}.
  */
 public final class Fuzz {
 
@@ -21,12 +21,14 @@ public final class Fuzz {
 
     private Fuzz() {}
 
-    /** Reads an input. */
+    /** The parser under test. */
     public interface Parser<T> {
         void parse(T input) throws Exception;
     }
 
-    /** The sound inputs must pass, and the others may throw one of the rejections. */
+    /**
+     * Checks that valid inputs parse, and that mutated inputs throw only the allowed exceptions.
+     */
     public static void bytes(
             Gen<byte[]> validInputs, Parser<byte[]> parser, Class<?>... allowedExceptions) {
         Property.forAll(20, validInputs, parser::parse);
@@ -46,7 +48,7 @@ public final class Fuzz {
                 });
     }
 
-    /** The same for texts, a character for each byte, as HTTP has them. */
+    /** Like {@link #bytes}, for ISO-8859-1 strings such as HTTP headers. */
     public static void texts(
             List<String> validInputs, Parser<String> parser, Class<?>... allowedExceptions) {
         bytes(

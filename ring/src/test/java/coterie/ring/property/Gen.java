@@ -6,39 +6,35 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator.SplittableGenerator;
 
 /**
- * Makes examples of {@code T} from randomness. A generator made of others gives each its own fork
- * of the randomness ({@link SplittableGenerator#split()}), so that a change of one part leaves the
- * others as they were.
+ * A generator of random test values. A composite generator gives each part its own random stream
+ * ({@link SplittableGenerator#split()}), so that changing one part does not affect the others.
  *
- * @param <T> what is made
+ * @param <T> the type of the generated values
  */
 @FunctionalInterface
 public interface Gen<T> {
 
-    /** One example; equal randomness makes equal examples. */
+    /** Generates one value. The same random seed gives the same value. */
     T generate(SplittableGenerator random);
 
-    /** What the function makes of each example. */
     default <U> Gen<U> map(Function<? super T, ? extends U> function) {
         return random -> function.apply(generate(random));
     }
 
-    /** What the generator that the function picks for each example makes. */
+    /** Uses each generated value to select the generator of the result. */
     default <U> Gen<U> flatMap(Function<? super T, Gen<U>> function) {
         return random -> function.apply(generate(random.split())).generate(random.split());
     }
 
-    /** Integers, both ends among them. */
+    /** Generates integers from {@code min} to {@code max}, inclusive. */
     static Gen<Integer> ints(int min, int max) {
         return random -> (int) random.nextLong(min, max + 1L);
     }
 
-    /** Any 64-bit number. */
     static Gen<Long> longs() {
         return SplittableGenerator::nextLong;
     }
 
-    /** Arrays of any bytes. */
     static Gen<byte[]> bytes(int minLength, int maxLength) {
         return random -> {
             byte[] bytes = new byte[ints(minLength, maxLength).generate(random)];
@@ -47,7 +43,7 @@ public interface Gen<T> {
         };
     }
 
-    /** Texts of the characters of an alphabet. */
+    /** Generates strings from the alphabet's characters. */
     static Gen<String> texts(String alphabet, int minLength, int maxLength) {
         return random -> {
             StringBuilder text = new StringBuilder();
@@ -60,12 +56,11 @@ public interface Gen<T> {
         };
     }
 
-    /** One of these. */
+    /** Picks one of the choices at random. */
     static <T> Gen<T> oneOf(List<? extends T> choices) {
         return random -> choices.get(random.nextInt(choices.size()));
     }
 
-    /** Lists of what the generator makes. */
     static <T> Gen<List<T>> lists(Gen<T> elements, int minSize, int maxSize) {
         return random -> {
             List<T> list = new ArrayList<>();

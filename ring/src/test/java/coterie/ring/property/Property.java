@@ -4,16 +4,12 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 
 /**
- * Checks a law on generated examples.
- *
- * <pre>{@code
- * Property.forAll(1_000, Gen.lists(Gen.ints(0, 9), 0, 20), list ->
- *         assertThat(list.reversed().reversed()).isEqualTo(list));
- * }</pre>
+ * A minimal runner for property-based tests, which checks an assertion on generated examples.
+ * Usage: {@code Property.forAll(1_000, Gen.ints(0, 9), digit -> assertThat(digit).isLessThan(10))}.
  */
 public final class Property {
 
-    /** Names the system property that holds the seed of the one example to run, in hexadecimal. */
+    /** The system property that selects a single example by its hexadecimal seed. */
     public static final String SEED = "property.seed";
 
     private static final long FIRST_SEED = 0xC0_7E_21EL;
@@ -21,27 +17,23 @@ public final class Property {
     private Property() {}
 
     /**
-     * A law: it throws where the example breaks it.
+     * An assertion that must hold for every example.
      *
-     * @param <T> what the law is about
+     * @param <T> the type of the examples
      */
     @FunctionalInterface
     public interface PropertyCheck<T> {
 
-        /**
-         * Checks one example.
-         *
-         * @throws Exception or an error where the example breaks the law
-         */
+        /** Checks one example, and throws an exception or an {@link AssertionError} if it fails. */
         void check(T example) throws Exception;
     }
 
     /**
-     * Checks the law on so many examples, the same on every run, or on the one whose seed {@value
-     * #SEED} gives.
+     * Checks the assertion on the given number of examples, which are the same on every run. If
+     * {@value #SEED} is set, checks only that example.
      *
-     * @throws AssertionError with the example's seed, the example and how to run it again, where it
-     *     breaks the law
+     * @throws AssertionError if an example fails; the message includes the example and how to rerun
+     *     it
      */
     public static <T> void forAll(int examples, Gen<T> gen, PropertyCheck<? super T> assertion) {
         String fixedSeed = System.getProperty(SEED);
@@ -55,7 +47,7 @@ public final class Property {
         }
     }
 
-    // An error is caught as well as an exception: the assertions of AssertJ are errors.
+    // Also catches {@link AssertionError}, which is what AssertJ throws.
     @SuppressWarnings("CatchingUnchecked")
     private static <T> void check(long seed, Gen<T> gen, PropertyCheck<? super T> assertion) {
         T example = gen.generate(new SplittableRandom(seed));

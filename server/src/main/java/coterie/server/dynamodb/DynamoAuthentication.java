@@ -18,8 +18,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies the caller of a DynamoDB request by its signature. An unsigned request is identified
- * like a native one, so the console and the commands need no access key.
+ * Identifies the caller of a DynamoDB request by its signature. An unsigned request is
+ * authenticated like a request to Coterie's own HTTP API, so the console and the CLI need no access
+ * key.
  */
 record DynamoAuthentication(
         Authentication tokenAuthentication, ClusterView cluster, AccessKeys keys) {
@@ -33,7 +34,10 @@ record DynamoAuthentication(
         @Nullable Credential verify(byte[] body);
     }
 
-    /** Rejects what it can from the headers alone, before the body takes any memory. */
+    /**
+     * Runs the checks that need only the headers, so that a request can be rejected before its body
+     * is buffered.
+     */
     void authenticateHeaders(
             HttpExchange exchange, String host, Consumer<UnverifiedCaller> onHeadersAccepted) {
         String header = exchange.headers().get(HttpHeaders.AUTHORIZATION);
@@ -43,7 +47,8 @@ record DynamoAuthentication(
         }
         if (tokenAuthentication.anonymous() != null
                 && !isKeyIssuedByCluster(SignedRequest.claimedKeyId(header))) {
-            // SDKs sign every request, so a made-up key is their way to send no credentials.
+            // AWS SDKs sign every request, so a key that this cluster did not issue is treated as
+            // an anonymous caller.
             onHeadersAccepted.accept(_ -> tokenAuthentication.anonymous());
             return;
         }

@@ -25,10 +25,12 @@ import java.util.function.Consumer;
 /** Takes a DynamoDB request through authentication, the readiness gate and admission control. */
 public final class DynamoEndpoint implements RpcApi {
 
-    /** A request may wait for admission for a fraction of this. */
+    /**
+     * The request timeout, from which admission control derives how long a request may be queued.
+     */
     private static final long TIMEOUT_NANOS = Duration.ofSeconds(5).toNanos();
 
-    /** Without this advice, SDKs use up their retries long before a node has started. */
+    /** Without this retry delay, SDKs use up their retries long before a node has started. */
     private static final String STARTING_RETRY_MILLIS = "2000";
 
     private final BiConsumer<DynamoRequest, Consumer<DynamoResponse>> database;
@@ -73,7 +75,8 @@ public final class DynamoEndpoint implements RpcApi {
 
     @Override
     public void serve(HttpExchange exchange, String host) {
-        // This comes first: a starting node may not know a token yet, and SDKs retry only a 500.
+        // Check readiness before authentication: a starting node may not know the token yet, and
+        // SDKs retry a 500 but not an authentication error.
         gate.requireOpen(exchange);
         authentication.authenticateHeaders(
                 exchange, host, unverifiedCaller -> readBody(exchange, host, unverifiedCaller));
@@ -128,7 +131,10 @@ public final class DynamoEndpoint implements RpcApi {
         return caller.name().equals(Credential.ANONYMOUS);
     }
 
-    /** Throttling promises that nothing was applied, so only a read's response may be dropped. */
+    /**
+     * A throttling error tells the client that nothing was applied. So after execution, only the
+     * response to a read may be replaced by that error.
+     */
     private void execute(HttpExchange exchange, DynamoRequest request, BodyReader reader) {
         exchange.requireResponseCapacity();
         boolean isRead = exchange.telemetry().operation() == ApiOperation.DYNAMODB_READ;

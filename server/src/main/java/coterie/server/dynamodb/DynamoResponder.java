@@ -36,7 +36,10 @@ final class DynamoResponder {
     private final Meters meters;
     private final Map<String, Operation> byTarget = new HashMap<>();
 
-    /** Stands for all unknown targets, so that clients cannot create label values. */
+    /**
+     * Shared by all unknown X-Amz-Target values, so that clients cannot create new metric label
+     * values.
+     */
     private final Operation unknownOperation;
 
     DynamoResponder(Meters meters) {

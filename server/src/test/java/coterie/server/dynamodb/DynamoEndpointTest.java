@@ -40,7 +40,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
-/** The HTTP edge in front of a fake DynamoDB API. */
+/** Tests the DynamoDB HTTP endpoint with a fake database behind it. */
 @Timeout(60)
 class DynamoEndpointTest {
 
@@ -171,7 +171,7 @@ class DynamoEndpointTest {
     void exceptionAndDrainingNodeReturnInternalServerError() {
         database =
                 _ -> {
-                    throw new IllegalStateException("planted");
+                    throw new IllegalStateException("injected failure");
                 };
         assertError(call("GetItem", HOST), 500, "InternalServerError");
         awaitBufferedBytes(bytes -> bytes == 0);

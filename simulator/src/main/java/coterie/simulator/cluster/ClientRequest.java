@@ -14,7 +14,7 @@ import java.util.function.Consumer;
  */
 final class ClientRequest {
 
-    /** How much later than its time-out a request may be answered. */
+    /** How long after its timeout a response is still on time. */
     private static final long GRACE_NANOS = Scenario.MILLIS;
 
     private final SimulatedCluster cluster;
@@ -37,26 +37,28 @@ final class ClientRequest {
         this.timeoutNanos = timeoutNanos;
         this.topologyAtStart = cluster.topology();
         process.pendingRequests().add(this);
-        cluster.scheduler().trace("ask " + process.self(), description);
+        cluster.scheduler().trace("request to " + process.self(), description);
     }
 
-    /** A listener that checks, and hands the first answer on. */
+    /** Wraps the listener so that every response is checked, and only the first is passed on. */
     <T> Consumer<T> withResponseChecks(Consumer<T> listener) {
         return outcome -> {
-            cluster.scheduler().trace("answer to " + description, describe(outcome));
+            cluster.scheduler().trace("response to " + description, describe(outcome));
             cluster.violations()
                     .require(
                             !hasResponse,
                             Rule.ANSWERED_ONCE,
-                            this + " was answered again: " + outcome);
+                            this + " got a second response: " + outcome);
             cluster.violations()
                     .require(
                             process.isAlive(),
                             Rule.ANSWERED_ONCE,
-                            this + " was answered by a dead process");
+                            this + " got a response from a dead process");
             cluster.violations()
                     .require(
-                            !isLate(), Rule.ANSWERED_ONCE, this + " was answered late: " + outcome);
+                            !isLate(),
+                            Rule.ANSWERED_ONCE,
+                            this + " got a late response: " + outcome);
             process.pendingRequests().remove(this);
             if (!hasResponse) {
                 hasResponse = true;
@@ -66,7 +68,7 @@ final class ClientRequest {
         };
     }
 
-    /** Runs the task if the process dies before it has answered. */
+    /** Runs the task if the process dies before it has responded. */
     void onDeathWithoutResponse(Runnable task) {
         process.onDeath(() -> {
             if (!hasResponse) {
@@ -75,14 +77,14 @@ final class ClientRequest {
         });
     }
 
-    /** The time runs from when the node takes the request, which it cannot while it stalls. */
+    /** The timeout starts when the node accepts the request, which a stalled process cannot do. */
     boolean isLate() {
         long acceptedNanos = Math.max(startNanos, process.stalledUntilNanos());
         long realTimeoutNanos = process.machine().clock().toRealNanos(timeoutNanos);
         return cluster.scheduler().now() > acceptedNanos + realTimeoutNanos + GRACE_NANOS;
     }
 
-    /** In words that are the same in every run. */
+    /** Describes the outcome deterministically, without the identity hash codes of arrays. */
     static String describe(Object outcome) {
         if (outcome instanceof RangeOutcome.Page page) {
             return page.entries() + " up to " + Arrays.toString(page.next());
@@ -92,12 +94,12 @@ final class ClientRequest {
                 : outcome.toString();
     }
 
-    /** Whom the client has asked. */
+    /** The node to which the client sent the request. */
     NodeId node() {
         return process.self();
     }
 
-    /** The newest rings when it began. */
+    /** The cluster's latest topology when the request started. */
     Topology topologyAtStart() {
         return topologyAtStart;
     }

@@ -15,12 +15,12 @@ import java.util.List;
  */
 final class ConvergenceChecker {
 
-    /** After which all replicas are equal, rounds of anti-entropy following each other. */
+    /** The time within which continuous anti-entropy repair must make all replicas equal. */
     static final long TIMEOUT_NANOS = 90_000 * Scenario.MILLIS;
 
     private static final long ROUND_NANOS = 5_000 * Scenario.MILLIS;
 
-    /** Rounds in which nothing may be repaired any more. */
+    /** Nothing may be repaired in these rounds. */
     private static final int ROUNDS_AFTER_CONVERGENCE = 2;
 
     private final SimulatedCluster cluster;
@@ -29,7 +29,7 @@ final class ConvergenceChecker {
     private boolean hadCorruption;
 
     /**
-     * @param onDone runs when it has come to its end, well or not
+     * @param onDone runs when the check has finished, whether or not it passed
      */
     ConvergenceChecker(SimulatedCluster cluster, Runnable onDone) {
         this.cluster = cluster;
@@ -37,7 +37,10 @@ final class ConvergenceChecker {
         this.deadlineNanos = cluster.scheduler().now() + TIMEOUT_NANOS;
     }
 
-    /** Begins while there is trouble for so long; what is promised counts from its end. */
+    /**
+     * Starts while failures are still injected for the given time. The timeout counts from their
+     * end.
+     */
     void startDuringFailures(long failureDurationNanos) {
         long failuresEndNanos = cluster.scheduler().now() + failureDurationNanos;
         deadlineNanos += failureDurationNanos;
@@ -56,7 +59,8 @@ final class ConvergenceChecker {
         String divergence = describeDivergence();
         if (divergence.isEmpty()) {
             hadCorruption = hasCorruption();
-            // A repair may have made them equal whose end is still on its way to whoever began it.
+            // One more round: the repair that made the replicas equal may not have been counted by
+            // its initiator yet.
             runRound(() ->
                     runRoundsExpectingNoRepairs(ROUNDS_AFTER_CONVERGENCE, repairedKeyCount()));
         } else if (cluster.scheduler().now() < deadlineNanos) {
@@ -71,7 +75,7 @@ final class ConvergenceChecker {
         cluster.processes()
                 .forEach(process ->
                         process.runIfAlive(() -> process.node().repair().startRound(_ -> {})));
-        cluster.scheduler().after(ROUND_NANOS, "round", next);
+        cluster.scheduler().after(ROUND_NANOS, "repair round", next);
     }
 
     private void runRoundsExpectingNoRepairs(int rounds, int repairedBefore) {
@@ -88,7 +92,10 @@ final class ConvergenceChecker {
         }
     }
 
-    /** What is found to have rotted is repaired whenever it is found. */
+    /**
+     * A corrupt record is repaired whenever it is detected, so it excuses repairs after
+     * convergence.
+     */
     private boolean hasCorruption() {
         return cluster.scenario().keys().stream()
                 .anyMatch(key ->
@@ -100,15 +107,15 @@ final class ConvergenceChecker {
         return cluster.eventCounts().getOrDefault(Event.KEY_REPAIRED, 0);
     }
 
-    /** What still keeps the replicas from being equal, or nothing. */
+    /** Describes why the cluster has not converged, or returns an empty string if it has. */
     private String describeDivergence() {
         for (Machine machine : cluster.machines()) {
             if (machine.process() == null) {
-                return machine.id() + " does not run";
+                return machine.id() + " is not running";
             }
             if (!machine.disks().pendingRepairs().isEmpty() || machine.disks().needRecovery()) {
                 return machine.id()
-                        + " still owes comparisons: "
+                        + " still has pending repairs: "
                         + machine.disks().pendingRepairs();
             }
         }
@@ -119,15 +126,15 @@ final class ConvergenceChecker {
                             .filter(RecordLookup::verified)
                             .allMatch(lookup -> isEqual(replicas.getFirst(), lookup));
             if (!equal && replicas.getFirst().verified()) {
-                return "the replicas of " + key + " hold " + replicas;
+                return "the replicas of " + key + " differ: " + replicas;
             }
         }
         return "";
     }
 
     /**
-     * What those hold that should, by the largest N that any of them knows; first what is sure. A
-     * record that has rotted may wait for the scrub, or for somebody who reads it.
+     * Returns the records of the key's primaries, for the largest N that any of them stores, with
+     * verified records first. A corrupt record may stay unrepaired until the next scrub or read.
      */
     private List<RecordLookup> replicaRecords(Key key) {
         List<RecordLookup> lookups = new ArrayList<>();

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Corrupts records and hints on simulated disks.
  *
- * <p>A record is corrupted only if another disk has all its content, and a hint only if some
- * primary does. No protocol can restore the last copy, so losing it would prove nothing. A record
- * is not corrupted again before a replica has had time to repair it.
+ * <p>A record is corrupted only if another disk stores all its writes, and a hint only if some
+ * primary stores them. No protocol can recover from the loss of the last copy, so that would reveal
+ * no bug. A record is not corrupted again before a replica has had time to repair it.
  */
 final class CorruptionInjector {
 
@@ -54,7 +54,7 @@ final class CorruptionInjector {
         }
     }
 
-    /** Damages one record or hint, if there is one that may be. Returns whether there was. */
+    /** Corrupts one eligible record or hint. Returns false if there is none. */
     boolean corruptOne() {
         List<Victim> records = new ArrayList<>();
         List<Victim> hints = new ArrayList<>();

@@ -1,31 +1,31 @@
 package coterie.simulator.cluster;
 
 /**
- * The rare failures that tests must confirm the simulation produces. They are the simulator's own
- * coverage marks, as {@link coterie.replication.Event} has those of nodes.
+ * Rare failures that the simulator records, so that tests can confirm that it produces them. {@link
+ * coterie.replication.Event} serves the same purpose for events inside nodes.
  */
 public enum CoverageEvent {
     CLOCK_AN_HOUR_OFF,
     COMMIT_FAILED,
-    /** The disk said that a commit failed, and had stored it. */
+    /** A disk reported a commit as failed although it had stored it. */
     FAILED_COMMIT_STORED,
     RECORD_CORRUPTED,
     HINT_CORRUPTED,
-    /** A record rotted while the healed cluster brought its replicas together. */
+    /** A record or hint was corrupted while the healed cluster was converging. */
     RECORD_CORRUPTED_DURING_REPAIR,
-    /** The network was cut while the healed cluster brought its replicas together. */
+    /** The network was partitioned while the healed cluster was converging. */
     PARTITION_DURING_REPAIR,
-    /** A node that kept hints crashed with them. */
+    /** A node crashed while it stored hints. */
     CRASHED_WITH_HINTS,
     DISK_LOST,
     /** A disk was lost, with hints on it. */
     HINTS_LOST_WITH_DISK,
-    /** A disk became what it had been some time before. */
+    /** A disk was replaced by an older copy of itself. */
     DISK_ROLLED_BACK,
-    /** A node asked for an exchange that cannot be. */
+    /** A node sent an invalid anti-entropy request. */
     INVALID_REPAIR_REQUEST,
-    /** A node answered an exchange with what cannot be. */
+    /** A node sent an invalid anti-entropy reply. */
     INVALID_REPAIR_REPLY,
-    /** Several replicas lost records, each other ones, without a trace. */
+    /** Several replicas silently lost different records. */
     RECORDS_LOST_ON_SEVERAL_REPLICAS
 }

@@ -20,13 +20,14 @@ import org.jspecify.annotations.Nullable;
  * Simulates restoring a machine's data directory from an old copy, taken while it ran or after a
  * clean shutdown.
  *
- * <p>Two guarantees still hold. The machine continues under a new incarnation, so no dot is issued
- * twice. Whatever was acknowledged or read survives, provided that another replica holds it.
+ * <p>After a restore, the machine continues under a new incarnation, so no dot is issued twice.
+ * Every write that was acknowledged or read survives, provided that another replica stores it.
  *
- * <p>Two do not. If the files keep their identity and no witness responds, the rollback goes
- * undetected, so reads cannot rely on earlier quorums. A copy that predates the purge of a
- * tombstone or the pruning of a context resurrects superseded values. Such a copy is never restored
- * here, and no copy is restored while a purge may be in progress.
+ * <p>A restore can break two other guarantees. First, the rollback goes undetected if the files
+ * keep their file system identity and no witness (a peer that recorded a later state) responds.
+ * Reads then cannot rely on earlier quorums. Second, a copy that predates the purge of a tombstone
+ * or the pruning of a context resurrects superseded values. Such a copy is never restored here, and
+ * no copy is restored while a purge may be in progress.
  */
 final class DiskRollbacks {
 
@@ -47,7 +48,10 @@ final class DiskRollbacks {
         this.random = random;
     }
 
-    /** Puts back a copy, and the machine is down then; or makes one, or does nothing: null. */
+    /**
+     * Takes a copy if there is none, and otherwise restores the copy if that is safe. Returns the
+     * restored machine, which is now down, or null if none was restored.
+     */
     @Nullable Machine backUpOrRestore() {
         Machine machine = copiedMachine;
         if (machine == null) {
@@ -72,9 +76,10 @@ final class DiskRollbacks {
     }
 
     /**
-     * The same where nodes make promises, which a copy would break. The copy is made at any moment,
-     * and restored file by file once one other member remembers more, whether or not that member
-     * runs. Until the copy has been checked, no other machine loses its disk.
+     * Like {@link #copyOrRestore}, for clusters that run Paxos, whose promises an undetected
+     * rollback would break. The copy is taken at any moment. It is restored file by file once
+     * another member, running or not, has recorded a later state of the machine. No other machine
+     * loses its disk until the rollback check has finished.
      */
     @Nullable Machine backUpOrRestoreIfDetectable() {
         Machine machine = copiedMachine;
@@ -101,7 +106,10 @@ final class DiskRollbacks {
         return restored;
     }
 
-    /** A witness must have been a member when the copy was made, or the copy cannot ask it. */
+    /**
+     * The witness must have been a member when the copy was taken, or the restored node will not
+     * query it.
+     */
     private boolean canDetectRollback(Machine witness, Machine machine) {
         return membersAtCopy.contains(witness.id())
                 && !decodeRunHistory(encodedRunHistory)
@@ -126,7 +134,8 @@ final class DiskRollbacks {
             diskCopies = machine.disks().copyAll();
             encodedRunHistory = machine.runHistoryDisk().read();
             SimulatedProcess process = machine.process();
-            // A stopped or incomplete copy is told from later states by its lives alone.
+            // A copy of a stopped or recovering node can be distinguished from later states only by
+            // its run history.
             copiedCommitPosition =
                     process == null || machine.disks().needRecovery()
                             ? Long.MAX_VALUE
@@ -151,7 +160,10 @@ final class DiskRollbacks {
         return writesByKey;
     }
 
-    /** Nothing was forgotten since, or is about to be. */
+    /**
+     * Whether no purge or context pruning has happened since the copy was taken, and none is
+     * pending.
+     */
     private boolean canRestore() {
         return obsoleteWritesAtCopy.equals(obsoleteWrites())
                 && cluster.scenario().keys().stream()

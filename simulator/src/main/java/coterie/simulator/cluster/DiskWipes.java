@@ -29,7 +29,10 @@ final class DiskWipes {
         this.random = random;
     }
 
-    /** Wipes a machine, if that may be; null if not. The machine is down then. */
+    /**
+     * Wipes disks of a random machine and returns the machine, which is now down. Returns null if
+     * the loss would not be tolerable.
+     */
     @Nullable Machine wipeRandomMachine() {
         List<Machine> machines = cluster.machines();
         Machine victim = machines.get(random.nextInt(machines.size()));
@@ -50,19 +53,22 @@ final class DiskWipes {
         return victim;
     }
 
-    /** Whether other replicas hold whatever was promised of what stands on these disks. */
+    /** Whether other replicas store every acknowledged or read write that is on these disks. */
     boolean isLossTolerable(Machine victim, List<Integer> shards) {
         return isLossTolerable(victim, shards, List.of(victim));
     }
 
-    /** The same if all of these machines are lost together. */
+    /** Whether the loss is tolerable even if all the given machines are lost together. */
     boolean isLossTolerable(Machine victim, List<Integer> shards, List<Machine> lostMachines) {
         return cluster.scenario().keys().stream()
                 .filter(key -> shards.contains(victim.disks().shardOf(key)))
                 .allMatch(key -> isLossTolerable(victim, key, lostMachines));
     }
 
-    /** By those who are to hold it by each ring in force: others may be about to drop it. */
+    /**
+     * Counts only nodes that are primaries in every active ring, because others may be about to
+     * drop the key.
+     */
     private boolean isLossTolerable(Machine victim, Key key, List<Machine> lostMachines) {
         KeyHistory history = cluster.history(key);
         BitSet unreplicated = storedWrites(victim, key);

@@ -46,29 +46,27 @@ final class Disks {
         return disks.size();
     }
 
-    /** Where the key stands. */
     int shardOf(Key key) {
         return new ShardMap(disks.size()).shardOf(partitioner.of(key));
     }
 
-    /** Puts an empty disk in the place of one. */
+    /** Replaces the shard's disk with an empty one. */
     void wipe(int shard) {
         disks.set(shard, new SimulatedDisk());
     }
 
-    /** What all of them hold now. */
     List<SimulatedDisk> copyAll() {
         return disks.stream().map(SimulatedDisk::copy).toList();
     }
 
-    /** Puts such copies in their place. */
+    /** Replaces the disks with the result of an earlier {@link #copyAll}. */
     void restore(List<SimulatedDisk> copies) {
         for (int shard = 0; shard < copies.size(); shard++) {
             disks.set(shard, copies.get(shard));
         }
     }
 
-    /** What the machine holds of the key as a replica. */
+    /** Reads the machine's own record of the key, ignoring hints. */
     RecordLookup readRecord(Key key) {
         byte[] record =
                 diskOf(key)
@@ -84,7 +82,7 @@ final class Disks {
         }
     }
 
-    /** Whether something is kept of the key for another node that cannot be read. */
+    /** Whether a hint for the target and key exists but cannot be decoded. */
     boolean hasCorruptHint(NodeId target, Key key) {
         return hintRow(target, key) != null && hint(target, key) == null;
     }
@@ -99,7 +97,7 @@ final class Disks {
         return hints.get(out.toBytes());
     }
 
-    /** What the machine keeps of the key for another node, or null if it keeps nothing readable. */
+    /** Returns the hint for the target and key, or null if it is missing or corrupt. */
     @Nullable Hint hint(NodeId target, Key key) {
         byte[] hint = hintRow(target, key);
         try {
@@ -109,7 +107,6 @@ final class Disks {
         }
     }
 
-    /** Whether the disk of its partition has it noted that it is owed. */
     boolean hasPendingRepair(PendingRepair pendingRepair) {
         Output out = new Output();
         PendingRepairCodec.encode(out, pendingRepair);
@@ -119,7 +116,7 @@ final class Disks {
                 .containsKey(out.toBytes());
     }
 
-    /** Whether any of them was empty when it was taken into use, and all is not compared since. */
+    /** Whether any disk started empty and has not yet completed anti-entropy repair. */
     boolean needRecovery() {
         return disks.stream()
                 .anyMatch(disk ->
@@ -143,7 +140,6 @@ final class Disks {
         }
     }
 
-    /** All that is noted as owed. */
     List<PendingRepair> pendingRepairs() {
         return disks.stream()
                 .flatMap(disk -> disk.recoverableRows(ShardTable.PENDING_REPAIRS).keySet().stream())
@@ -151,7 +147,7 @@ final class Disks {
                 .toList();
     }
 
-    /** How many hints all disks keep, for anybody. */
+    /** The number of hints on all disks, for all targets. */
     int hintCount() {
         return disks.stream()
                 .mapToInt(disk -> disk.recoverableRows(ShardTable.HINT_ORDER).size())
@@ -159,8 +155,8 @@ final class Disks {
     }
 
     /**
-     * Whether a replica's record has the write and knows of so many copies, or has had them, as far
-     * as the disk can tell.
+     * Whether the record covers the dot and has at least this replica count. A corrupt or
+     * unverified record also counts, because it may have contained the write.
      */
     boolean hasWriteInRecord(Key key, Dot dot, int replicaCount) {
         RecordLookup lookup = readRecord(key);
@@ -170,7 +166,7 @@ final class Disks {
                         && lookup.siblings().context().covers(dot));
     }
 
-    /** Whether a hint for the node has the write and knows of so many copies. */
+    /** Whether the hint for the target covers the dot and has at least this replica count. */
     boolean hasWriteInHint(NodeId target, Key key, Dot dot, int replicaCount) {
         Hint hint = hint(target, key);
         return hint != null
@@ -178,19 +174,19 @@ final class Disks {
                 && hint.record().siblings().context().covers(dot);
     }
 
-    /** Damages the record of the key. Returns whether there was one. */
+    /** Returns whether the record existed. */
     boolean corruptRecord(Key key) {
         return diskOf(key).corrupt(partitioner.of(key), key);
     }
 
-    /** Damages what is kept of the key for a node. Returns whether there was anything. */
+    /** Returns whether the hint existed. */
     boolean corruptHint(NodeId target, Key key) {
         return diskOf(key).corruptHint(target, key);
     }
 
     /**
-     * Loses the record of the key, and the saved Merkle trees that count it. Returns whether there
-     * was one.
+     * Silently removes the key's record, and the saved Merkle trees that include it. Returns
+     * whether the record existed.
      */
     boolean loseRecord(Key key) {
         diskOf(key).loseTrees();
@@ -201,7 +197,6 @@ final class Disks {
         return disks.get(shardOf(key));
     }
 
-    /** Ends all that troubles them. */
     void clearFaults() {
         disks.forEach(SimulatedDisk::clearFaults);
     }

@@ -35,7 +35,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class EngineFaultInjector {
 
-    /** How long a tombstone stands where nothing but time decides. */
+    /**
+     * The delay after which the faults that rely on time alone purge a tombstone or prune a
+     * context.
+     */
     private static final long EARLY_PURGE_DELAY_NANOS = 300 * Scenario.MILLIS;
 
     private final SimulatedCluster cluster;
@@ -48,7 +51,6 @@ final class EngineFaultInjector {
         this.fault = cluster.scenario().fault();
     }
 
-    /** An engine has been opened. */
     void onOpened(StorageEngine engine) {
         if (fault == PlantedFault.DROPS_HINTS) {
             for (HintBacklog count : engine.hintBacklogs()) {
@@ -73,7 +75,7 @@ final class EngineFaultInjector {
                 _ -> {});
     }
 
-    /** What the engine is asked in place of this. */
+    /** Returns the update that the engine receives. */
     Update alterUpdate(Slot slot, Update update) {
         if (fault == PlantedFault.REMOVES_CHANGED_HINTS
                 && update instanceof RemoveDeliveredHint
@@ -109,7 +111,7 @@ final class EngineFaultInjector {
                 merge.coversAllPrimaries());
     }
 
-    /** What the node is told that it holds. */
+    /** Returns the lookup result that the node receives. */
     RecordLookup alterLookup(RecordLookup lookup) {
         return fault == PlantedFault.TRUSTS_UNVERIFIED
                         && lookup instanceof RecordLookup.Found(StoredRecord record)
@@ -119,7 +121,7 @@ final class EngineFaultInjector {
                 : lookup;
     }
 
-    /** What the node is told of its trees. */
+    /** Returns the Merkle tree view that the node receives. */
     @Nullable TreeView alterTreeView(TreeQuery query, @Nullable TreeView view) {
         if (view == null || fault != PlantedFault.TRUSTS_STALE_TREES) {
             return view;
@@ -130,7 +132,7 @@ final class EngineFaultInjector {
         return machine.lastTreeViews().getOrDefault(query, view);
     }
 
-    /** What the node is shown of its hints. */
+    /** Returns the page of a scan that the node receives. */
     @SuppressWarnings("unchecked") // the page of a HintScan
     <P> @Nullable P alterPage(TableScan<P> scan, @Nullable P page) {
         if (page != null && scan instanceof HintScan && fault == PlantedFault.UNCOUNTS_HINTS) {
@@ -147,13 +149,12 @@ final class EngineFaultInjector {
                 entry.key(), new Hint(hint.record(), false, hint.createdAtMillis(), hint.order()));
     }
 
-    /** Whether the engine never hears of the change, though the node believes so. */
+    /** Whether the change is reported to the node as durable without reaching the engine. */
     boolean shouldDrop(PendingRepairChange change) {
         return fault == PlantedFault.FORGETS_OWED
                 && change instanceof PendingRepairChange.MarkPending;
     }
 
-    /** A change of what is owed has become durable. */
     void onPendingRepairDurable(PendingRepairChange change, StorageEngine engine) {
         if (fault == PlantedFault.SETTLES_UNPAID
                 && change instanceof PendingRepairChange.MarkPending markPending) {
@@ -164,7 +165,6 @@ final class EngineFaultInjector {
         }
     }
 
-    /** A replica's record has become durable. */
     void onRecordDurable(Slot slot, StoredRecord record, StorageEngine engine) {
         CausalContext prunableEntries = record.siblings().prunableEntries();
         boolean purgesEarly =
@@ -182,7 +182,7 @@ final class EngineFaultInjector {
                 cluster.scheduler()
                         .after(
                                 EARLY_PURGE_DELAY_NANOS,
-                                "sabotage",
+                                "planted early purge",
                                 () ->
                                         process.runIfAlive(
                                                 () -> engine.update(slot, purge, _ -> {})));

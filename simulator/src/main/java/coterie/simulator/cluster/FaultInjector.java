@@ -42,10 +42,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class FaultInjector {
 
-    /** What makes an id one that nobody has seen. */
+    /** XORed into a request id, so that a duplicate looks like a new request. */
     private static final long FRESH_ID_MASK = 1L << 61;
 
-    /** Deadlines are longer, probes are not. */
+    /** Request deadlines are longer than this, and probe timers are not. */
     private static final long LONG_TIMER_NANOS = 1_000 * Scenario.MILLIS;
 
     private final SimulatedCluster cluster;
@@ -63,19 +63,21 @@ final class FaultInjector {
         this.ringFaults = new RingFaultInjector(cluster, process);
     }
 
-    /** What lies in how it changes the ring. */
     RingFaultInjector ringFaults() {
         return ringFaults;
     }
 
-    /** Runs what sends a write to its replicas. */
+    /**
+     * Runs a task that sends a write to its replicas, so that its messages are not mistaken for
+     * read repair.
+     */
     void runAsCoordinator(Runnable task) {
         coordinating = true;
         task.run();
         coordinating = false;
     }
 
-    /** What is sent in place of the message, or null if nothing is, and its answer only made up. */
+    /** Returns the message to send, or null if it is dropped and its reply is faked. */
     @Nullable Message alterOutgoing(NodeId to, Message message) {
         return switch (message) {
             case WriteRequest.Replicate replicate
@@ -84,7 +86,7 @@ final class FaultInjector {
                 cluster.scheduler()
                         .after(
                                 1_000,
-                                process.self() + " pretends",
+                                process.self() + " receives a faked reply",
                                 () -> process.deliver(to, stored));
                 yield null;
             }
@@ -151,7 +153,9 @@ final class FaultInjector {
         };
     }
 
-    /** With the first value that this process ever sent, if it has been superseded since. */
+    /**
+     * Adds the first sibling that this process sent for the key, if it has since been superseded.
+     */
     private Siblings resurrectFirstSibling(Key key, Siblings siblings) {
         List<Sibling> values = new ArrayList<>(siblings.values());
         if (!values.isEmpty()) {
@@ -176,7 +180,7 @@ final class FaultInjector {
                         receipt.epoch()));
     }
 
-    /** What a write's coordinator believes that its engine has decided. */
+    /** Returns the engine's change as the write's coordinator will see it. */
     Change alterChange(Change change) {
         return switch (change) {
             case Change.Store store when fault == PlantedFault.CLAIMS_UNSEEN ->
@@ -193,7 +197,10 @@ final class FaultInjector {
         };
     }
 
-    /** What the engine is made out to have answered without having been asked, or null. */
+    /**
+     * Returns an outcome to report without calling the engine, or null to apply the update
+     * normally.
+     */
     @Nullable UpdateOutcome fakeOutcome(Update update) {
         return fault == PlantedFault.IGNORES_MERGES && update instanceof Merge merge
                 ? new UpdateOutcome.Durable(
@@ -211,13 +218,13 @@ final class FaultInjector {
         return fault == PlantedFault.LOSES_TIMERS && delayNanos > LONG_TIMER_NANOS;
     }
 
-    /** After how long a timer really fires. */
+    /** Returns the delay after which the timer actually fires. */
     long alterTimerDelayNanos(long delayNanos) {
         boolean late = fault == PlantedFault.DELAYS_TIMERS && delayNanos > LONG_TIMER_NANOS;
         return late ? 2 * delayNanos : delayNanos;
     }
 
-    /** To whom a message really goes. */
+    /** Returns the node to which the message is actually sent. */
     NodeId alterRecipient(NodeId to, Message message) {
         if (fault != PlantedFault.COUNTS_FALLBACK || isReachable(to)) {
             return to;
@@ -260,7 +267,7 @@ final class FaultInjector {
                 && cluster.machine(node).process() != null;
     }
 
-    /** From whom the node believes that a message came. */
+    /** Returns the sender that is reported to the node. */
     NodeId alterSender(NodeId from, Message message) {
         return message instanceof PeerReply
                 ? primaryByRedirectedId.getOrDefault(message.id(), from)
@@ -268,9 +275,9 @@ final class FaultInjector {
     }
 
     /**
-     * What the node hears.
+     * Returns the message that the node receives.
      *
-     * @param isDuplicate whether the network has delivered it before
+     * @param isDuplicate whether this is an extra copy made by the network
      */
     Message alterIncoming(Message message, boolean isDuplicate) {
         if (fault == PlantedFault.FORGETS_FORWARDED

@@ -25,23 +25,23 @@ import org.jspecify.annotations.Nullable;
 final class HealingPhase {
 
     /**
-     * After which a change of the ring has ended, and those that follow from it. A record that had
-     * to be verified before it may be dropped is looked at again after up to 75 seconds.
+     * The time within which a ring change and its follow-up changes must finish. A record that must
+     * be verified before it is dropped is checked again after up to 75 seconds.
      */
     static final long RING_CHANGE_TIMEOUT_NANOS = 90_000 * Scenario.MILLIS;
 
     private static final long SETTLE_NANOS = 12_000 * Scenario.MILLIS;
 
-    /** After which all hints have been brought to where they belong, or been given up. */
+    /** The time within which every hint must be delivered or discarded. */
     private static final long HANDOFF_TIMEOUT_NANOS = 45_000 * Scenario.MILLIS;
 
-    /** A round of exchanges and both graces of a collection fit into it. */
+    /** Long enough for one round of anti-entropy repair and both grace periods of a purge. */
     private static final long PURGE_WAIT_NANOS = 60_000 * Scenario.MILLIS;
 
-    /** One run of so many ends with records that are lost silently. */
+    /** One in this many runs ends with a silent loss of records. */
     private static final int SILENT_LOSS_ONE_IN = 4;
 
-    /** In one run of so many trouble comes back while the replicas are brought together. */
+    /** One in this many runs injects more failures while the replicas converge. */
     private static final int REPAIR_FAILURES_ONE_IN = 4;
 
     private static final long POLL_NANOS = 500 * Scenario.MILLIS;
@@ -81,14 +81,15 @@ final class HealingPhase {
     }
 
     /**
-     * The change of the ring that is in progress must end, and what is to be dropped be dropped.
+     * Waits until the current ring change has finished and former replicas have dropped their data.
      */
     private void awaitRingChange(long deadlineNanos) {
         Membership membership = cluster.metadataChecker().latestMetadata().membership();
         boolean isFinished =
                 !cluster.hasPendingRingChanges() && membership.pendingDrops().isEmpty();
         if (!isFinished && cluster.scheduler().now() < deadlineNanos) {
-            cluster.scheduler().after(POLL_NANOS, "ring", () -> awaitRingChange(deadlineNanos));
+            cluster.scheduler()
+                    .after(POLL_NANOS, "poll ring change", () -> awaitRingChange(deadlineNanos));
             return;
         }
         cluster.violations()
@@ -97,9 +98,9 @@ final class HealingPhase {
                         Rule.CHANGES_END,
                         "epoch "
                                 + membership.epoch()
-                                + " stays, with "
+                                + " is stuck, with pending change "
                                 + membership.pendingChange()
-                                + " under way and dropping "
+                                + " and pending drops "
                                 + membership.pendingDrops());
         awaitHintDelivery(cluster.scheduler().now() + HANDOFF_TIMEOUT_NANOS - SETTLE_NANOS);
     }
@@ -108,14 +109,15 @@ final class HealingPhase {
         int remainingHints =
                 cluster.machines().stream().mapToInt(machine -> machine.disks().hintCount()).sum();
         if (remainingHints > 0 && cluster.scheduler().now() < deadlineNanos) {
-            cluster.scheduler().after(POLL_NANOS, "hints", () -> awaitHintDelivery(deadlineNanos));
+            cluster.scheduler()
+                    .after(POLL_NANOS, "poll hints", () -> awaitHintDelivery(deadlineNanos));
             return;
         }
         cluster.violations()
                 .require(
                         remainingHints == 0,
                         Rule.HINTS_END_WELL,
-                        remainingHints + " hints are left");
+                        remainingHints + " hints are still undelivered");
         cluster.machines().forEach(cluster.hintChecker()::checkStoredHints);
         boolean injectsFailures =
                 !cluster.scenario().nodeFailures().equals(Scenario.NodeFailures.NONE);
@@ -128,23 +130,24 @@ final class HealingPhase {
         }
     }
 
-    /** Trouble breaks off most proofs that something may be forgotten, so they get a calm time. */
+    /** Failures abort most purges, so long runs get a quiet period in which purges can complete. */
     private void awaitPurges() {
         if (cluster.scenario().isLongRun()) {
-            cluster.scheduler().after(PURGE_WAIT_NANOS, "lingered", this::maybeLoseRecords);
+            cluster.scheduler()
+                    .after(PURGE_WAIT_NANOS, "end of purge wait", this::maybeLoseRecords);
         } else {
             maybeLoseRecords();
         }
     }
 
-    /** Some records are lost behind the nodes' backs, and must come back. */
+    /** In some runs, silently removes records, which anti-entropy repair must then restore. */
     private void maybeLoseRecords() {
         SilentRecordLoss loss = new SilentRecordLoss(cluster, random);
         if (random.nextInt(SILENT_LOSS_ONE_IN) == 0 && loss.loseRecords()) {
             cluster.scheduler()
                     .after(
                             SETTLE_NANOS,
-                            "lost",
+                            "restart after record loss",
                             () -> {
                                 loss.restart();
                                 new ConvergenceChecker(cluster, this::runNextCheck).start();
@@ -168,12 +171,12 @@ final class HealingPhase {
         } else {
             for (SimulatedProcess process : cluster.processes()) {
                 for (ClientRequest request : process.pendingRequests()) {
-                    // A plot may have requests in progress whose time is not up.
+                    // A test script may still have requests in flight that have not timed out.
                     cluster.violations()
                             .require(
                                     !request.isLate(),
                                     Rule.ANSWERED_ONCE,
-                                    request + " was never answered");
+                                    request + " never got a response");
                 }
             }
             done = true;
@@ -183,14 +186,14 @@ final class HealingPhase {
     private void checkKey(Key key, int attempt) {
         List<SimulatedProcess> processes = cluster.processes();
         if (processes.isEmpty()) {
-            cluster.violations().report(Rule.REPLICAS_CONVERGE, "no node runs");
+            cluster.violations().report(Rule.REPLICAS_CONVERGE, "no node is running");
             done = true;
             return;
         }
         SimulatedProcess process = processes.get(attempt % processes.size());
         RequestedQuorum quorum = RequestedQuorum.allReplicas(cluster.minPartitionOwnerCount());
         ResponseChecker.PendingRead pendingRead =
-                checker.beginRead(process, key, quorum, null, TIMEOUT_NANOS, "the healer");
+                checker.beginRead(process, key, quorum, null, TIMEOUT_NANOS, "the final check");
         GetRequest request =
                 new GetRequest(key, null, quorum.n(), quorum.count(), quorum.kind(), TIMEOUT_NANOS);
         process.node()
@@ -205,7 +208,7 @@ final class HealingPhase {
                                     cluster.scheduler()
                                             .after(
                                                     POLL_NANOS,
-                                                    "healer",
+                                                    "compare replicas",
                                                     () ->
                                                             compareReplicas(
                                                                     key, readSucceeded, attempt));
@@ -224,7 +227,7 @@ final class HealingPhase {
                             Rule.REPLICAS_CONVERGE,
                             "the replicas of "
                                     + key
-                                    + " stay different, or do not serve: "
+                                    + " still differ or cannot be read: "
                                     + replicaRecords(key));
         } else {
             BitSet knownWrites = cluster.history(key).checkSiblings(common, "the healed cluster");
@@ -233,7 +236,10 @@ final class HealingPhase {
         runNextCheck();
     }
 
-    /** What every replica holds, or null if they differ or are not sure. */
+    /**
+     * Returns the siblings that all replicas store, or null if the replicas differ or any is
+     * unverified.
+     */
     private @Nullable Siblings commonSiblings(Key key) {
         List<RecordLookup> lookups = replicaRecords(key);
         Siblings first = lookups.getFirst().siblings();
@@ -257,7 +263,8 @@ final class HealingPhase {
         ListRequest list =
                 new ListRequest(bucket, new byte[0], null, ListRequest.MAX_LIMIT, TIMEOUT_NANOS);
         ClientRequest request =
-                new ClientRequest(cluster, process, "the healer lists " + bucket, TIMEOUT_NANOS);
+                new ClientRequest(
+                        cluster, process, "the final check lists " + bucket, TIMEOUT_NANOS);
         process.node()
                 .ordinaryKeys()
                 .list(
@@ -284,7 +291,11 @@ final class HealingPhase {
                                     .require(
                                             matches,
                                             Rule.LISTING_IS_TRUE,
-                                            bucket + " lists " + outcome + ", but has " + liveKeys);
+                                            bucket
+                                                    + " lists "
+                                                    + outcome
+                                                    + ", but its live keys are "
+                                                    + liveKeys);
                             runNextCheck();
                         }));
     }

@@ -36,18 +36,22 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Tracks every hint that nodes have reported, until it is removed. Each must be delivered to its
- * target, or be known to be undelivered.
+ * Tracks every hint that nodes have stored, until it is removed. Each must be delivered to its
+ * target, or leave a pending repair. A hint is <em>counted</em> if it counted towards a write
+ * quorum.
  */
 final class HintChecker {
 
     private final SimulatedCluster cluster;
     private final Map<HintId, TrackedHint> hints = new TreeMap<>();
 
-    /** What the hints held that cannot be read any more. */
+    /** The records that corrupt hints contained before their corruption. */
     private final Map<HintId, StoredRecord> corruptHints = new TreeMap<>();
 
-    /** What was given up or could not be kept, and is owed since. */
+    /**
+     * The records of hints that were discarded or could not be stored, which a pending repair must
+     * deliver.
+     */
     private final Map<HintId, List<StoredRecord>> undelivered = new TreeMap<>();
 
     HintChecker(SimulatedCluster cluster) {
@@ -70,7 +74,7 @@ final class HintChecker {
 
     private record TrackedHint(StoredRecord record, boolean counted) {}
 
-    /** A node's engine has made this change of a hint durable. */
+    /** Called when a node's engine has made a change to a hint durable. */
     void onHintChanged(
             NodeId holder, Slot.Hint slot, Update update, Change change, StorageEngine engine) {
         HintId hintId = new HintId(holder, slot.target(), slot.key());
@@ -91,7 +95,9 @@ final class HintChecker {
                 }
             }
             case Change.HintDropped _ -> {
-                require(isRepairPending(hintId, engine), hintId + " was dropped without a word");
+                require(
+                        isRepairPending(hintId, engine),
+                        hintId + " was dropped without a pending repair");
                 if (update instanceof StoreHint(ReplicatedRecord record, boolean _)) {
                     recordUndelivered(
                             hintId,
@@ -103,7 +109,9 @@ final class HintChecker {
     }
 
     private void markExpirable(HintId hintId, StoredRecord record) {
-        require(mayHaveReachedAnyPrimary(hintId, record), hintId + " counts no more");
+        require(
+                mayHaveReachedAnyPrimary(hintId, record),
+                hintId + " became expirable before any primary stored it");
         hints.put(hintId, new TrackedHint(record, false));
     }
 
@@ -111,12 +119,12 @@ final class HintChecker {
         return record.siblings().context().covers(other.siblings().context());
     }
 
-    /** The same, and is to be kept as often. */
+    /** Whether the record covers the other's context, and has at least its replica count. */
     private static boolean coversWithReplicaCount(StoredRecord record, StoredRecord other) {
         return record.replicaCount() >= other.replicaCount() && covers(record, other);
     }
 
-    /** This hint cannot be read any more; some primary has all of it. */
+    /** Stops tracking a hint that was corrupted. Some primary stores all its content. */
     void onHintCorrupted(Machine holder, NodeId target, Key key, Hint hint) {
         HintId hintId = new HintId(holder.id(), target, key);
         hints.remove(hintId);
@@ -124,8 +132,9 @@ final class HintChecker {
     }
 
     /**
-     * Another hint stands durably in the place of one that had rotted. It may hold all of that one,
-     * or follow its delivery, if it was on its way to the disk already when that rotted.
+     * Called when a new hint has durably replaced a corrupt one. A repair must be pending, unless
+     * the new hint covers the old one or the old one was delivered. Both can happen if the new hint
+     * was already being written at the time of the corruption.
      */
     void onCorruptHintReplaced(NodeId holder, NodeId target, Key key, StorageEngine engine) {
         HintId hintId = new HintId(holder, target, key);
@@ -136,7 +145,7 @@ final class HintChecker {
                         || lostRecord == null
                         || (hint != null && coversWithReplicaCount(hint.record(), lostRecord))
                         || mayHaveReachedNode(target, key, lostRecord),
-                hintId + " rotted, and was replaced without a word");
+                hintId + " was corrupt and was replaced without a pending repair");
     }
 
     private void recordUndelivered(HintId hintId, StoredRecord record) {
@@ -146,8 +155,8 @@ final class HintChecker {
     }
 
     /**
-     * A node no longer owes this: whatever it gave up must have come to its target, unless it is
-     * nowhere any more.
+     * Called when a pending repair is marked as done. The writes of the discarded hints that caused
+     * it must have reached their target, unless no copy of them is left.
      */
     void onPendingRepairCompleted(NodeId holder, PendingRepair pendingRepair) {
         for (HintId hintId : List.copyOf(undelivered.keySet())) {
@@ -159,13 +168,16 @@ final class HintChecker {
                                             || !mustReachTarget(hintId, record)
                                             || hasNoRepairSource(hintId, record),
                                     Rule.OWED_IS_PAID,
-                                    hintId + " was given up, and nothing is owed any more");
+                                    hintId + " was discarded, but its repair did not deliver it");
                 }
             }
         }
     }
 
-    /** Whether no replica has it on its disk, nor the holder as a hint for one. */
+    /**
+     * Whether no other primary stores the record, and the holder has no hint with it for such a
+     * primary.
+     */
     private boolean hasNoRepairSource(HintId hintId, StoredRecord record) {
         Disks holderDisks = cluster.machine(hintId.holder()).disks();
         return cluster.primaries(hintId.key(), record.replicaCount()).stream()
@@ -203,7 +215,7 @@ final class HintChecker {
     private void track(HintId hintId, StoredRecord record, boolean counted) {
         Disks disks = cluster.machine(hintId.holder()).disks();
         if (disks.hasCorruptHint(hintId.target(), hintId.key())) {
-            return; // It has rotted since it was looked at.
+            return; // The hint was corrupted after the engine read it.
         }
         hints.merge(
                 hintId,
@@ -213,8 +225,8 @@ final class HintChecker {
     }
 
     /**
-     * A machine is about to start, or the run has ended: what it said that it keeps must still be
-     * there, and count as it did, unless it was brought away just before its process died.
+     * Called before a machine starts and at the end of a run. Its tracked hints must still be on
+     * disk and still be counted, unless they were delivered just before its process died.
      */
     void checkStoredHints(Machine machine) {
         for (HintId hintId : List.copyOf(hints.keySet())) {
@@ -241,16 +253,16 @@ final class HintChecker {
                         || isRepairPending
                         || (!mustReachTarget(hintId, tracked.record())
                                 && mayHaveReachedAnyPrimary(hintId, tracked.record())),
-                hintId + " went without a word");
+                hintId + " was removed undelivered, without a pending repair");
         require(
                 !tracked.counted()
                         || mayHaveReachedAnyPrimary(hintId, tracked.record())
                         || (!mustReachTarget(hintId, tracked.record())
                                 && isInAnotherCountedHint(hintId, tracked.record())),
-                hintId + " counted, and went before any primary had it");
+                hintId + " counted towards W, but was removed before a primary stored it");
     }
 
-    /** Disks were wiped, and what they kept for others with them. */
+    /** Stops tracking the hints that were lost with the disks. */
     void onDisksWiped(Machine machine, List<Integer> shards) {
         undelivered.keySet().removeIf(hintId -> hintId.holder().equals(machine.id()));
         hints.keySet()
@@ -259,13 +271,13 @@ final class HintChecker {
                                 && shards.contains(machine.disks().shardOf(hintId.key())));
     }
 
-    /** A machine has gone out of use: what it owed and kept is nobody's any more. */
+    /** Stops tracking the machine's hints and pending repairs. */
     void onMachineRetired(Machine machine) {
         undelivered.keySet().removeIf(hintId -> hintId.holder().equals(machine.id()));
         hints.keySet().removeIf(hintId -> hintId.holder().equals(machine.id()));
     }
 
-    /** Whether some primary has on its disk all that the hint holds. */
+    /** Whether some primary has a verified record on disk that covers the hint's record. */
     boolean isVerifiedOnPrimary(Key key, StoredRecord record) {
         return cluster.primaries(key, record.replicaCount()).stream()
                 .anyMatch(primary ->
@@ -282,8 +294,9 @@ final class HintChecker {
     }
 
     /**
-     * Whether the target is to hold the key by every ring in force, and the holder stays. One that
-     * goes brings what it keeps to whomever it reaches, and owes nothing any more.
+     * Whether the target is a primary in every active ring, and the holder remains a member. A
+     * leaving holder delivers its hints to any replica that it can reach, and keeps no pending
+     * repairs.
      */
     private boolean mustReachTarget(HintId hintId, StoredRecord record) {
         MemberState holderState =
@@ -303,8 +316,9 @@ final class HintChecker {
     }
 
     /**
-     * Whether another hint that counted holds it, too. One for a newcomer counts towards the ring
-     * that it would make, and with that is undone; the other ring's W stands as it was.
+     * Whether another counted hint also covers the record. A hint for a joining node counts only
+     * towards the new ring's quorum, and is void if the join is cancelled. The old ring's quorum is
+     * unaffected.
      */
     private boolean isInAnotherCountedHint(HintId hintId, StoredRecord record) {
         return hints.entrySet().stream()
@@ -320,7 +334,10 @@ final class HintChecker {
                 .contains(hintId.target());
     }
 
-    /** A machine that was wiped, or whose record was damaged, may have had it. */
+    /**
+     * True if the node stores the record. Also true if the machine was wiped or its record is
+     * corrupt or unverified, because it may have stored the record before.
+     */
     private boolean mayHaveReachedNode(NodeId node, Key key, StoredRecord record) {
         Machine machine = cluster.machine(node);
         return machine.wipedOrRestoredAtNanos() >= 0
@@ -334,7 +351,7 @@ final class HintChecker {
                 };
     }
 
-    /** But for what went with a tombstone that was collected. */
+    /** Whether the context covers all the record's writes, except those that were purged. */
     private boolean isCovered(Key key, StoredRecord record, CausalContext context) {
         KeyHistory history = cluster.history(key);
         BitSet uncovered = history.writesCoveredBy(record.siblings().context());

@@ -19,12 +19,12 @@ interface Interceptor {
         return false;
     }
 
-    /** What is sent instead, or null to lose the message. */
+    /** Returns the message to send, or null to drop it. */
     default @Nullable Message alterOutgoing(NodeId from, NodeId to, Message message) {
         return message;
     }
 
-    /** What is applied instead, to a key that the test owns. */
+    /** Returns the step to apply. Called only for keys that the test checks itself. */
     default CommitStep alterStep(NodeId node, CommitStep step) {
         return step;
     }

@@ -32,13 +32,12 @@ final class IssuedDots {
         this.violations = violations;
     }
 
-    /** A node has issued a dot. */
     void add(Dot dot, NodeId node, Key key) {
         String use = dot + " of " + key + " by " + node;
         String previousUse = uses.put(new CounterId(dot.actor().incarnation(), dot.counter()), use);
         violations.require(
                 previousUse == null,
                 Rule.DOTS_ARE_UNIQUE,
-                "issued again: " + previousUse + ", and " + use);
+                "counter issued twice: " + previousUse + ", and " + use);
     }
 }

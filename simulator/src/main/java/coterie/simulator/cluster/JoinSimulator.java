@@ -20,16 +20,19 @@ final class JoinSimulator {
         this.random = random;
     }
 
-    /** The machine asks again and again until it is let in, or is out of use. */
+    /** Retries until the machine has joined or is retired. */
     void joinWithRetries(Machine machine) {
         tryJoin(machine);
         if (machine.metadataLogDisk() == null && !machine.isRetired()) {
             cluster.scheduler()
-                    .after(POLL_NANOS, machine.id() + " asks to be let in", machine::start);
+                    .after(POLL_NANOS, machine.id() + " retries joining", machine::start);
         }
     }
 
-    /** Lets it in if some member that runs knows it for one, or tells it that it is none more. */
+    /**
+     * Starts the machine if a running member knows it as a member, or retires it if it is known as
+     * a former member.
+     */
     void tryJoin(Machine machine) {
         for (SimulatedProcess process : cluster.servingProcesses()) {
             if (process.isFormerMember(machine.id())) {

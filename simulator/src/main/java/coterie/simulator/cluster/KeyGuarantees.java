@@ -35,7 +35,7 @@ final class KeyGuarantees {
      */
     record RequiredWrites(BitSet written, BitSet returned) {}
 
-    /** What a read that begins now must show. */
+    /** Returns the writes that a read starting now must reflect. */
     RequiredWrites requiredWrites(int n, int r) {
         BitSet written = new BitSet();
         for (AcknowledgedWrite ack : acknowledgedWrites) {
@@ -53,37 +53,37 @@ final class KeyGuarantees {
     }
 
     /**
-     * Whether any two such quorums share a replica: all lie among the first nodes of one list, as
-     * many as the larger N.
+     * Whether two quorums of these sizes must share a replica. Both are drawn from the first {@code
+     * max(n, otherN)} nodes of the same preference list.
      */
     private static boolean quorumsIntersect(int n, int count, int otherN, int otherCount) {
         return count + otherCount > Math.max(n, otherN);
     }
 
     /**
-     * A disk was put back as an older copy, and its replica does not know what it has forgotten: no
-     * read can count any more on the quorums of the time before. All is still due at the end.
+     * Called after a disk rollback that its node may not detect. Reads can no longer rely on
+     * earlier quorums, but all guaranteed writes must still exist at the end of the run.
      */
     void invalidateQuorums() {
         acknowledgedWrites.replaceAll(ack -> new AcknowledgedWrite(ack.write(), ack.n(), 0));
         completedReads.replaceAll(read -> new CompletedRead(read.knownWrites(), read.n(), 0));
     }
 
-    /** Checks an answer. */
+    /** Checks that a response reflects the required writes. */
     void check(RequiredWrites required, BitSet knownWrites, String reader) {
         requireAll(required.written(), knownWrites, Rule.NO_STALE_READ, reader);
         requireAll(required.returned(), knownWrites, Rule.NO_READ_GOES_BACK, reader);
     }
 
     /**
-     * Checks what is left at the end: all that was acknowledged and, since replicas show only what
-     * is on their disks, all that any read has shown.
+     * Checks that every acknowledged write has survived. Every write that a read returned must
+     * survive too, because replicas return only durable data.
      */
     void checkFinalState(BitSet knownWrites) {
         requireAll(guaranteedWrites(), knownWrites, Rule.NO_WRITE_LOST, "the healed cluster");
     }
 
-    /** All that was acknowledged or shown. */
+    /** All writes that were acknowledged or returned by a read. */
     BitSet guaranteedWrites() {
         BitSet writes = new BitSet();
         acknowledgedWrites.forEach(ack -> writes.set(ack.write().index()));
@@ -97,14 +97,17 @@ final class KeyGuarantees {
         violations.require(
                 missing.isEmpty(),
                 rule,
-                reader + " misses " + history.describe(missing) + " of " + history.key());
+                reader
+                        + " is missing the writes "
+                        + history.describe(missing)
+                        + " of "
+                        + history.key());
     }
 
     void recordAcknowledgedWrite(Write write, int n, int w) {
         acknowledgedWrites.add(new AcknowledgedWrite(write, n, w));
     }
 
-    /** A read has shown these. */
     void recordRead(int n, int r, BitSet knownWrites) {
         completedReads.add(new CompletedRead(knownWrites, n, r));
     }

@@ -36,19 +36,30 @@ final class KeyHistory {
     private final Map<Dot, Write> byDot = new TreeMap<>();
     private final Map<String, Write> byName = new TreeMap<>();
 
-    /** For each context that a client was given, what it may cover. Never iterated. */
+    /**
+     * For each context returned to a client, the writes that it may cover. Never iterated, so hash
+     * order cannot affect a run.
+     */
     private final Map<CausalContext, BitSet> coverageByClientContext = new HashMap<>();
 
-    /** The writes of which a client was told that nothing was done. */
+    /**
+     * The responses that told a client that its write was not applied, by the name of the value.
+     */
     private final Map<String, String> rejectedWrites = new TreeMap<>();
 
-    /** What collected tombstones had superseded, and what forgotten entries of contexts covered. */
+    /**
+     * The writes that purged tombstones superseded or pruned context entries covered. They must
+     * never reappear.
+     */
     private final BitSet obsoleteWrites = new BitSet();
 
-    /** The same, and the tombstones: nobody need know of them any more. */
+    /**
+     * The obsolete writes and the purged tombstones themselves. Contexts no longer have to cover
+     * them.
+     */
     private final BitSet purgedWrites = new BitSet();
 
-    /** All that anybody has ever claimed to have seen. */
+    /** The union of all contexts that any replica or client has had. */
     private CausalContext observedContext = CausalContext.EMPTY;
 
     KeyHistory(Key key, Violations violations, IssuedDots issuedDots) {
@@ -57,7 +68,9 @@ final class KeyHistory {
         this.issuedDots = issuedDots;
     }
 
-    /** A replica has given the write a dot, and stores this record. */
+    /**
+     * Called when a replica has issued a dot for the write, and is storing the resulting record.
+     */
     void recordWrite(
             NodeId coordinator, CoordinatedWrite update, StoredRecord record, long nowNanos) {
         Dot dot = latestLocalDot(record);
@@ -68,7 +81,12 @@ final class KeyHistory {
         violations.require(
                 !observedContext.covers(dot),
                 Rule.DOTS_ARE_UNIQUE,
-                dot + " of " + key + " was claimed before " + coordinator + " issued it");
+                dot
+                        + " of "
+                        + key
+                        + " was covered by a context before "
+                        + coordinator
+                        + " issued it");
         CausalContext context = update.context();
         BitSet superseded;
         BitSet causalPast;
@@ -97,7 +115,7 @@ final class KeyHistory {
             violations.require(
                     !rejectedWrites.containsKey(name),
                     Rule.NOTHING_DONE_IS_NOTHING,
-                    write + " was made after its client was told: " + rejectedWrites.get(name));
+                    write + " was applied after it was rejected with: " + rejectedWrites.get(name));
             violations.require(
                     previous == null,
                     Rule.NO_SIBLING_INVENTED,
@@ -114,8 +132,9 @@ final class KeyHistory {
     }
 
     /**
-     * What a write without a context superseded: all that was held where it deletes or where the
-     * last write wins, else nothing but deletions.
+     * Returns the writes superseded by a write without a context. A delete or a last-write-wins
+     * write supersedes everything that the coordinator stored. Any other write may supersede only
+     * tombstones.
      */
     private BitSet implicitlySupersededWrites(CoordinatedWrite update, StoredRecord record) {
         if (record.siblings().values().size() > 1) {
@@ -131,21 +150,25 @@ final class KeyHistory {
                     .forEach(index ->
                             violations.report(
                                     Rule.NO_WRITE_LOST,
-                                    writes.get(index) + " fell to a write that had seen nothing"));
+                                    writes.get(index)
+                                            + " was superseded by a write without a context"));
         }
         return storedWrites;
     }
 
-    /** A client was told that its write was not made, and never will be. */
+    /** Records a response which guarantees that the write was not applied and never will be. */
     void recordRejected(String name, String response) {
         violations.require(
                 !byName.containsKey(name),
                 Rule.NOTHING_DONE_IS_NOTHING,
-                byName.get(name) + " was made, and its client was told: " + response);
+                byName.get(name) + " was applied, but then rejected with: " + response);
         rejectedWrites.put(name, response);
     }
 
-    /** Checks what a replica or a reader holds, and returns all that it may cover: a closed set. */
+    /**
+     * Checks the siblings of a replica or a response. Returns the closed set of writes that their
+     * context may cover.
+     */
     BitSet checkSiblings(Siblings siblings, String holder) {
         BitSet knownWrites = new BitSet();
         BitSet present = new BitSet();
@@ -160,7 +183,7 @@ final class KeyHistory {
                                 + NamedValues.nameOf(sibling.value())
                                 + " under "
                                 + sibling.dot()
-                                + ", which is "
+                                + ", but that dot belongs to "
                                 + write);
             } else {
                 addWithCausalPast(knownWrites, write);
@@ -172,13 +195,19 @@ final class KeyHistory {
         violations.require(
                 present.isEmpty(),
                 Rule.SUPERSEDED_IS_GONE,
-                holder + " has " + describe(present) + " beside what superseded it");
+                holder
+                        + " has "
+                        + describe(present)
+                        + " as a sibling of a write that superseded it");
         requireCoversOnlyKnown(siblings.context(), knownWrites, holder);
         observedContext = observedContext.join(siblings.context());
         return knownWrites;
     }
 
-    /** A replica has collected these tombstones: what they superseded must never show again. */
+    /**
+     * Records that a replica purged these tombstones. The writes that they superseded must never
+     * reappear.
+     */
     void recordPurge(Siblings tombstones) {
         tombstones.values().stream()
                 .map(sibling -> byDot.get(sibling.dot()))
@@ -189,42 +218,44 @@ final class KeyHistory {
                 });
     }
 
-    /** A replica has forgotten this part of its context: none of these writes must show again. */
+    /**
+     * Records that a replica pruned these context entries. The writes that they covered must never
+     * reappear.
+     */
     void recordPruning(CausalContext prunedContext) {
         BitSet covered = writesCoveredBy(prunedContext);
         obsoleteWrites.or(covered);
         purgedWrites.or(covered);
     }
 
-    /** All that was superseded by what replicas have forgotten by now. */
+    /** Returns a snapshot of the writes that must never reappear. */
     BitSet obsoleteWrites() {
         return (BitSet) obsoleteWrites.clone();
     }
 
-    /** Whether the write went with a tombstone that was collected. */
+    /** Whether the write was removed by a purge or by context pruning. */
     boolean isPurged(Write write) {
         return purgedWrites.get(write.index());
     }
 
-    /** Which of the writes must still be known, though tombstones were collected. */
     BitSet withoutPurged(BitSet indices) {
         BitSet remaining = (BitSet) indices.clone();
         remaining.andNot(purgedWrites);
         return remaining;
     }
 
-    /** What a replica or a reader holds must be none of these, which were gone before. */
+    /** Checks that no sibling is one of the given obsolete writes. */
     void requireNoResurrection(Siblings siblings, BitSet obsolete, String holder) {
         for (Sibling sibling : siblings.values()) {
             Write write = byDot.get(sibling.dot());
             violations.require(
                     write == null || !obsolete.get(write.index()),
                     Rule.NOTHING_COMES_BACK,
-                    holder + " has " + write + " of " + key + ", which all had forgotten");
+                    holder + " has " + write + " of " + key + ", which had been purged");
         }
     }
 
-    /** A client was given this context after it saw these writes. */
+    /** Checks and records a context that was returned to a client that has seen these writes. */
     void recordClientContext(CausalContext context, BitSet knownWrites, String holder) {
         requireCoversOnlyKnown(context, knownWrites, holder);
         observedContext = observedContext.join(context);
@@ -240,8 +271,8 @@ final class KeyHistory {
     }
 
     /**
-     * What a replica has forgotten of its context was superseded permanently. A write that it
-     * coordinates then does not tell of that, and one that has not forgotten it yet covers more.
+     * Purged writes are exempt. After a replica prunes its context, the writes that it coordinates
+     * omit the pruned entries, while the contexts of other replicas may still cover them.
      */
     private void requireCoversOnlyKnown(CausalContext context, BitSet knownWrites, String holder) {
         BitSet covered = writesCoveredBy(context);
@@ -259,18 +290,23 @@ final class KeyHistory {
                         + ", which it never saw");
     }
 
-    /** What the holder of a context that the cluster gave out may cover. */
+    /**
+     * Returns the writes that a context returned to a client may cover. The set is empty for a null
+     * or unknown context.
+     */
     BitSet writesKnownToClient(@Nullable CausalContext context) {
         BitSet knownWrites = context == null ? null : coverageByClientContext.get(context);
         return knownWrites == null ? new BitSet() : (BitSet) knownWrites.clone();
     }
 
-    /** The write of this value, if a replica has given it a dot. */
+    /** Returns the write of the named value, or null if no dot has been issued for it. */
     @Nullable Write findByName(String name) {
         return byName.get(name);
     }
 
-    /** The deletions with this context that the node coordinated since then. */
+    /**
+     * Returns the deletes with this context that the node coordinated at or after the given time.
+     */
     List<Write> deletions(NodeId coordinator, @Nullable CausalContext context, long sinceNanos) {
         return writes.stream()
                 .filter(write ->
@@ -318,7 +354,10 @@ final class KeyHistory {
         return writes.size();
     }
 
-    /** The most that a reader who finds no value can know: all deletes, and their past. */
+    /**
+     * Returns all deletes and their causal past, which is the most that a read without values can
+     * cover.
+     */
     BitSet deletesWithCausalPast() {
         BitSet knownWrites = new BitSet();
         writes.stream()

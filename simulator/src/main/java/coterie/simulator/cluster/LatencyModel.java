@@ -5,7 +5,7 @@ import java.util.SplittableRandom;
 
 /** The durations of messages, syncs and reads in the absence of failures. */
 public enum LatencyModel {
-    /** Now so, now so, as the seed has it. */
+    /** Random latencies, derived from the seed. */
     VARIED {
         @Override
         long messageNanos(SplittableRandom random, NetworkFaults networkFaults) {
@@ -27,10 +27,7 @@ public enum LatencyModel {
         }
     },
 
-    /**
-     * Always the same, whatever else is drawn: a transcript then changes only where the protocol
-     * does.
-     */
+    /** Constant latencies, so that a transcript changes only when the protocol does. */
     STEADY {
         @Override
         long messageNanos(SplittableRandom random, NetworkFaults networkFaults) {
@@ -57,12 +54,12 @@ public enum LatencyModel {
     private static final long LONGEST_SYNC_NANOS = 5 * Scenario.MILLIS;
     private static final long LONGEST_READ_NANOS = 5 * Scenario.MILLIS;
 
-    /** From one node to another. */
+    /** The one-way delay of a message between two nodes. */
     abstract long messageNanos(SplittableRandom random, NetworkFaults networkFaults);
 
-    /** Of a disk that is not slow. */
+    /** The duration of a sync on a healthy disk. */
     abstract long syncNanos(SplittableRandom random);
 
-    /** Until a read's answer comes; negative where it comes before the call returns. */
+    /** The duration of a storage read, or a negative number if it completes synchronously. */
     abstract long readNanos(SplittableRandom random);
 }

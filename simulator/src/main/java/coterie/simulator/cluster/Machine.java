@@ -29,10 +29,10 @@ final class Machine {
 
     private static final long HOUR_MILLIS = 3_600_000;
 
-    /** What may gather in the log: little in most runs, to see it go into the tables. */
+    /** Small, so that even short runs flush the memtable. */
     private static final long MEMTABLE_BYTES = 16_000;
 
-    /** One of so many scans finds the shard too busy. */
+    /** One in this many scans is rejected as if the shard were overloaded. */
     private static final int REJECTED_READ_ONE_IN = 200;
 
     private final SimulatedCluster cluster;
@@ -53,7 +53,10 @@ final class Machine {
     private long declaredDeadAtNanos = -1;
     private long restoredAtNanos = -1;
 
-    /** The greatest order of a life that was lost with a disk. */
+    /**
+     * The highest {@code order} (the value by which process runs are sorted in time) in any run
+     * history that a wipe erased, or -1.
+     */
     private long maxWipedRunOrder = -1;
 
     private boolean startedWithClockBehindWipedRun;
@@ -62,7 +65,7 @@ final class Machine {
     private boolean isRollbackCheckPending;
 
     /**
-     * @param clock by which its processes live
+     * @param clock the monotonic clock of the machine's processes
      */
     Machine(
             SimulatedCluster cluster,
@@ -78,12 +81,11 @@ final class Machine {
         this.disks = new Disks(cluster.partitioner(), shards);
     }
 
-    /** Its processes keep here from now on what they agree on. */
     void setMetadataLogDisk(StateDisk disk) {
         metadataLogDisk = disk;
     }
 
-    /** Starts a process, unless one runs, or the machine is out of use. */
+    /** Starts a process, unless one is running or the machine is retired. */
     void start() {
         startedWithClockBehindWipedRun |= wallMillis() <= maxWipedRunOrder;
         if (process == null && !retired && needsToJoin()) {
@@ -98,12 +100,12 @@ final class Machine {
         }
     }
 
-    /** Whether it knows nothing of what the cluster agrees on, and has to be let in first. */
+    /** Whether the machine has no cluster metadata, and must join before it can start. */
     private boolean needsToJoin() {
         return metadataLogDisk == null && cluster.scenario().churn().hasMetadataLog();
     }
 
-    /** Whether it has an acceptor of that incarnation. */
+    /** Whether the machine is in use and has an acceptor with this incarnation. */
     boolean canVoteAs(long incarnation) {
         return !retired
                 && metadataLogDisk != null
@@ -111,7 +113,7 @@ final class Machine {
                         == incarnation;
     }
 
-    /** Ends the process at once; what its disks had not synced is lost. */
+    /** Kills the process. Unsynced writes are lost. */
     void crash() {
         SimulatedProcess crashedProcess = process;
         if (crashedProcess != null) {
@@ -128,7 +130,10 @@ final class Machine {
         }
     }
 
-    /** Is held for dead, and will be removed: whatever it still says counts for nothing. */
+    /**
+     * Declares the machine dead before its removal from the ring. Clients no longer use it, and its
+     * data counts as lost.
+     */
     void declareDead() {
         declaredDead = true;
         declaredDeadAtNanos = cluster.scheduler().now();
@@ -139,7 +144,7 @@ final class Machine {
         return declaredDead;
     }
 
-    /** Goes out of use, with all that it holds. */
+    /** Takes the machine and its data out of use. */
     void retire() {
         if (!retired) {
             cluster.scheduler().trace("retire", id.value());
@@ -149,7 +154,7 @@ final class Machine {
         }
     }
 
-    /** Comes into use again, though it was given up, with all that it held then. */
+    /** Starts a retired machine again with its old data, even if it was declared dead. */
     void reactivate() {
         retired = false;
         start();
@@ -192,7 +197,10 @@ final class Machine {
         }
     }
 
-    /** Opens what a disk holds. Where a start fails for want of room, an operator makes some. */
+    /**
+     * Opens a shard. If that fails because the disk is full, frees space as an operator would, and
+     * retries.
+     */
     SimulatedShard openShard(
             int shard,
             SimulatedProcess owner,
@@ -201,7 +209,7 @@ final class Machine {
         try {
             return tryToOpenShard(shard, owner, mailbox, engineRandom);
         } catch (UncheckedIOException diskFull) {
-            cluster.scheduler().trace("full at its start", id + " " + diskFull.getMessage());
+            cluster.scheduler().trace("disk full at start-up", id + " " + diskFull.getMessage());
             disks.disk(shard).clearFaults();
             return tryToOpenShard(shard, owner, mailbox, engineRandom);
         }
@@ -242,7 +250,7 @@ final class Machine {
         return opened;
     }
 
-    /** A shard that draws its incarnations from this has the same one in each of its lives. */
+    /** Makes the shard draw the same incarnation at every start. */
     private RandomGenerator constantRandom(int shard) {
         long number = id.hashCode() * 31L + shard;
         return () -> number;
@@ -261,10 +269,10 @@ final class Machine {
                 : settings;
     }
 
-    /** Puts empty disks in the place of some of them, while no process runs, and remembers when. */
+    /** Replaces the disks of these shards with empty ones. The process must not be running. */
     void wipe(List<Integer> shards) {
         if (process != null) {
-            throw new IllegalStateException(id + " runs");
+            throw new IllegalStateException(id + " is still running");
         }
         cluster.scheduler().trace("wipe", id + " " + shards);
         boolean hadHints = disks.hintCount() > 0;
@@ -286,15 +294,12 @@ final class Machine {
         }
     }
 
-    /**
-     * Puts copies in the place of all disks that were made of them some time ago, while no process
-     * runs, and remembers when.
-     */
+    /** Replaces all disks with older copies. The process must not be running. */
     void restore(List<SimulatedDisk> copies, byte[] encodedRunHistory) {
         if (process != null) {
-            throw new IllegalStateException(id + " runs");
+            throw new IllegalStateException(id + " is still running");
         }
-        cluster.scheduler().trace("put back", id.value());
+        cluster.scheduler().trace("restore", id.value());
         wipedOrRestoredAtNanos = cluster.scheduler().now();
         restoredAtNanos = wipedOrRestoredAtNanos;
         disks.restore(copies);
@@ -304,15 +309,16 @@ final class Machine {
         cluster.recordCoverage(CoverageEvent.DISK_ROLLED_BACK);
     }
 
-    /** Gives its files another identity, as copying them one by one does. */
+    /** Changes the identity of the machine's files, as a file-by-file copy does. */
     void changeFileIdentity() {
         fileIdentity++;
         isRollbackCheckPending = true;
     }
 
     /**
-     * Whether it was restored, or lost a disk and has not yet recorded that in its lives. A clock
-     * that was set back can also make a lost life look newer than the new disk.
+     * Whether the node may legitimately report a rollback: the machine was restored, or lost a disk
+     * and has not yet recorded that in its run history. A clock that was set back can also make a
+     * process run from before a wipe look newer than the current one.
      */
     boolean canAppearRolledBack() {
         return restoredAtNanos >= 0
@@ -330,17 +336,20 @@ final class Machine {
         return restoredAtNanos;
     }
 
-    /** Whether since then it has lost what it held: its disks were wiped, or it was given up. */
+    /** Whether the machine was wiped, restored or declared dead at or after the given time. */
     boolean hasLostDataSince(long nanos) {
         return wipedOrRestoredAtNanos >= nanos || declaredDeadAtNanos >= nanos;
     }
 
-    /** When a disk of it last forgot what it held, wiped or put back, or -1. */
+    /** When a disk was last wiped or restored, or -1. */
     long wipedOrRestoredAtNanos() {
         return wipedOrRestoredAtNanos;
     }
 
-    /** Whether it lost a disk and does not yet know again all that the others do. */
+    /**
+     * Whether the machine lost data that has not been repaired yet, or still awaits its rollback
+     * check.
+     */
     boolean isRecovering() {
         isRollbackCheckPending =
                 isRollbackCheckPending
@@ -353,48 +362,51 @@ final class Machine {
         return disks;
     }
 
-    /** What is on the disk under the key, whether or not a process runs. */
+    /** Reads the key's record from disk, whether or not a process is running. */
     RecordLookup durableRecord(Key key) {
         return disks.readRecord(key);
     }
 
-    /** Damages the record of the key, if there is one. */
+    /** Does nothing if the record does not exist. */
     void corruptRecord(Key key) {
         if (disks.corruptRecord(key)) {
-            cluster.scheduler().trace("damage", id + " " + key);
+            cluster.scheduler().trace("corrupt", id + " " + key);
             cluster.recordCoverage(CoverageEvent.RECORD_CORRUPTED);
         }
     }
 
-    /** Damages what it keeps of the key for another node, if it keeps anything. */
+    /** Does nothing if there is no readable hint. */
     void corruptHint(NodeId target, Key key) {
         Hint hint = disks.hint(target, key);
         if (hint != null && disks.corruptHint(target, key)) {
-            cluster.scheduler().trace("damage", id + " " + key + " for " + target);
+            cluster.scheduler().trace("corrupt", id + " " + key + " for " + target);
             cluster.hintChecker().onHintCorrupted(this, target, key, hint);
             cluster.recordCoverage(CoverageEvent.HINT_CORRUPTED);
         }
     }
 
-    /** Ends all that troubles the disks. */
     void clearDiskFaults() {
         Arrays.fill(extraSyncNanos, 0);
         disks.clearFaults();
     }
 
-    /** Makes each sync of a disk take so much longer. */
+    /** Adds this delay to every sync of the shard's disk. */
     void slowDownDisk(int shard, long nanos) {
         cluster.scheduler().trace("slow disk", id + " " + shard + " " + nanos);
         extraSyncNanos[shard] = nanos;
     }
 
-    /** Leaves no room on a disk but the reserve, or not even that. */
+    /** Uses up the free space of the shard's disk, and optionally its reserve. */
     void fillDisk(int shard, boolean includingReserve) {
         cluster.scheduler().trace("full disk", id + " " + shard + " " + includingReserve);
         disks.disk(shard).fill(includingReserve);
     }
 
-    /** Lets a disk fail at its next commit, or say so though it has stored it. */
+    /**
+     * Makes the disk's next commit report a failure.
+     *
+     * @param stored whether the commit is stored despite the failure
+     */
     void failNextCommit(int shard, boolean stored) {
         cluster.scheduler().trace("failing disk", id + " " + shard + " " + stored);
         disks.disk(shard)
@@ -427,7 +439,7 @@ final class Machine {
         return metadataLogDisk;
     }
 
-    /** What it remembers of its own lives and of other machines'. */
+    /** Stores the history of the process runs of this machine and its peers. */
     StateDisk runHistoryDisk() {
         return runHistoryDisk;
     }
@@ -436,11 +448,14 @@ final class Machine {
         try {
             return RunHistory.decode(runHistoryDisk.read());
         } catch (MalformedException malformed) {
-            throw new IllegalStateException("a node saves what cannot be read", malformed);
+            throw new IllegalStateException("the saved run history cannot be decoded", malformed);
         }
     }
 
-    /** The last trees that each request about them was answered with. */
+    /**
+     * The last Merkle tree view returned for each query, for {@link
+     * PlantedFault#TRUSTS_STALE_TREES}.
+     */
     Map<TreeQuery, TreeView> lastTreeViews() {
         return lastTreeViews;
     }
@@ -449,7 +464,6 @@ final class Machine {
         return clock;
     }
 
-    /** How much longer than others the disk's syncs take. */
     long extraSyncNanos(int shard) {
         return extraSyncNanos[shard];
     }

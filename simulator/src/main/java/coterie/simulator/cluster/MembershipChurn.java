@@ -28,20 +28,20 @@ public record MembershipChurn(
         boolean changesBucketProperties,
         LogProtocol logProtocol) {
 
-    /** What is agreed on with drift of the clocks: one part in a hundred. */
+    /** The clock drift that the cluster is designed to tolerate: 1%. */
     static final int MAX_DRIFT_PPM = 10_000;
 
     private static final long LEASE_NANOS = 2_000 * Scenario.MILLIS;
 
-    /** The ring never changes, and nobody agrees on anything. */
+    /** A fixed ring, without a metadata log. */
     public static final MembershipChurn NONE =
             new MembershipChurn(false, 0, 0, 1, 1, LEASE_NANOS, 0, false, LogProtocol.PAXOS);
 
-    /** Nodes agree, and whoever wants a change has to ask for it. */
+    /** The nodes run a metadata log, but the ring changes only when a test requests it. */
     static final MembershipChurn ON_DEMAND =
             new MembershipChurn(true, 0, 0, 1, 3, LEASE_NANOS, 0, false, LogProtocol.PAXOS);
 
-    /** As the random source has it, with so many changes. */
+    /** Draws random parameters for the given number of ring changes. */
     static MembershipChurn draw(
             SplittableRandom random, int ringChangeCount, LogProtocol logProtocol) {
         return new MembershipChurn(
@@ -56,7 +56,7 @@ public record MembershipChurn(
                 logProtocol);
     }
 
-    /** The rate at which a machine's clock is off: anything up to the bound, which is likely. */
+    /** Draws a machine's clock drift, with a bias towards zero and the two extremes. */
     int drawDriftPpm(SplittableRandom random) {
         int maxPpm = maxDriftPpm;
         return switch (maxPpm == 0 ? 0 : random.nextInt(4)) {

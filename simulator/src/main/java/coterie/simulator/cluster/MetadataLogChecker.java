@@ -70,7 +70,7 @@ final class MetadataLogChecker {
         topologies.put(initial.membership().epoch(), initial.membership().topology());
     }
 
-    /** A node's disk has this. */
+    /** Checks a state that has reached a node's disk. */
     void onSaved(NodeId node, DurableState state) {
         LogSlot lastSavedSlot = savedSlots.getOrDefault(node, LogSlot.ZERO);
         for (Map.Entry<LogSlot, Entry> slotEntry :
@@ -110,7 +110,7 @@ final class MetadataLogChecker {
                 expectedState != null
                         && matchesEncoding(expectedState, state.snapshot().state().toArray()),
                 Rule.ONE_DECISION,
-                node + " has another state at slot " + snapshotSlot);
+                node + " has a snapshot that differs from the log at slot " + snapshotSlot);
     }
 
     /**
@@ -131,8 +131,8 @@ final class MetadataLogChecker {
     }
 
     /**
-     * For the same reason the latest item for each slot is noted of Raft and ZAB; entries that
-     * reach a disk later are held against it.
+     * For Raft and ZAB, records the latest item of each slot, because a snapshot can reach a disk
+     * before its entries do. Entries that are saved later are compared with these items.
      */
     private void recordUncommittedItems(History history) {
         HistoryPosition position = history.committed();
@@ -157,7 +157,7 @@ final class MetadataLogChecker {
         violations.require(
                 previous == null || previous.equals(entry),
                 Rule.ONE_DECISION,
-                node + " has " + entry + " in slot " + slot + ", where " + previous + " stands");
+                node + " has " + entry + " in slot " + slot + ", but " + previous + " was chosen");
         if (previous == null && chosenEntries.firstKey().equals(LogSlot.FIRST)) {
             while (chosenEntries.containsKey(metadataBySlot.lastKey().next())) {
                 apply(metadataBySlot.lastKey().next());
@@ -177,7 +177,8 @@ final class MetadataLogChecker {
                 boolean isNewEpoch =
                         !next.membership().epoch().equals(latestMetadata.membership().epoch());
                 latestMetadata = next;
-                // A listener may start a node whose disk has this slot.
+                // Stored before the listeners run, because one of them may start a node whose disk
+                // has this slot.
                 metadataBySlot.put(slot, next);
                 if (isNewEpoch) {
                     epochListeners.forEach(listener -> listener.accept(next.membership()));
@@ -194,7 +195,9 @@ final class MetadataLogChecker {
         metadataBySlot.put(slot, latestMetadata);
     }
 
-    /** A proposal counts once, and within so many slots of its birth. */
+    /**
+     * A proposal takes effect at most once, and only within a window of slots after its creation.
+     */
     private boolean takesEffect(LogSlot slot, ProposalId id) {
         boolean inWindow =
                 id.createdAfter().isBefore(slot)
@@ -204,12 +207,15 @@ final class MetadataLogChecker {
                         .noneMatch(entry -> entry.id().equals(id));
     }
 
-    /** Whether anything has been agreed on yet, for which all founding voters must have met. */
+    /**
+     * Whether any entry has been chosen, which requires all initial voters to have contacted each
+     * other.
+     */
     boolean isBootstrapped() {
         return !chosenEntries.isEmpty();
     }
 
-    /** The listener hears of every epoch as soon as it is known to any disk. */
+    /** Registers a listener that is called as soon as a new epoch reaches any disk. */
     void addEpochListener(Consumer<Membership> listener) {
         epochListeners.add(listener);
     }
@@ -220,7 +226,7 @@ final class MetadataLogChecker {
         violations.require(
                 to.equals(from) || to.equals(from.next()),
                 Rule.EPOCHS_FOLLOW,
-                "epoch " + to + " comes after epoch " + from);
+                "epoch " + to + " directly follows epoch " + from);
         if (!to.equals(from)) {
             Topology topology = after.membership().topology();
             topologies.put(to, topology);
@@ -231,7 +237,10 @@ final class MetadataLogChecker {
         }
     }
 
-    /** Every partition has as many distinct replicas as are asked for, as long as members last. */
+    /**
+     * Checks that every partition has the maximum number of distinct replicas that the members
+     * allow.
+     */
     private void checkReplicaPlacement(Ring ring) {
         Set<NodeId> owners = new TreeSet<>();
         ring.members().stream()
@@ -246,16 +255,16 @@ final class MetadataLogChecker {
                             && new HashSet<>(primaries).size() == replicaCount
                             && owners.containsAll(primaries),
                     Rule.RINGS_ARE_WHOLE,
-                    ring + " has partition " + partition + " at " + primaries);
+                    ring + " has invalid primaries for partition " + partition + ": " + primaries);
         }
     }
 
-    /** A node that lost its disk, or has an old copy of it, may begin behind where it was. */
+    /** Allows a node that was wiped or restored to publish older metadata than it did before. */
     void resetProgress(NodeId node) {
         publishedSlots.remove(node);
     }
 
-    /** A node goes by this from now on. */
+    /** Checks the metadata that a node has started to use. */
     void onPublished(NodeId node, ClusterMetadata state) {
         LogSlot previousSlot = publishedSlots.getOrDefault(node, LogSlot.ZERO);
         byte[] bytes = MetadataCodec.encode(state);
@@ -272,17 +281,17 @@ final class MetadataLogChecker {
                 slot != null,
                 Rule.EPOCHS_FOLLOW,
                 node
-                        + " goes by epoch "
+                        + " uses metadata of epoch "
                         + state.membership().epoch()
-                        + ", which after slot "
+                        + ", which matches no decided state from slot "
                         + previousSlot
-                        + " is none of the cluster's");
+                        + " onwards");
         if (slot != null) {
             publishedSlots.put(node, slot);
         }
     }
 
-    /** A node sends a message, which may be its answer to a write that it was handed. */
+    /** Records the latest topology if the message acknowledges a forwarded write. */
     void onSent(Message message) {
         if (message instanceof PeerReply.ForwardReply reply
                 && reply.outcome() instanceof WriteOutcome.Written written) {
@@ -291,10 +300,11 @@ final class MetadataLogChecker {
     }
 
     /**
-     * The newest rings when a write's coordinator answered, or later. The answer's way back may
-     * take seconds, in which a change of the ring takes the write along like any other.
+     * Returns the latest topology at the time when a write's coordinator responded, or a later one.
+     * The reply to a forwarded write may be in flight for seconds, and a ring change in that time
+     * transfers the write like any other.
      *
-     * @param contactedNode the node that the client has asked
+     * @param contactedNode the node to which the client sent the request
      */
     Topology topologyAtResponse(QuorumReceipt receipt, NodeId contactedNode) {
         Topology currentTopology = latestMetadata.membership().topology();
@@ -303,7 +313,10 @@ final class MetadataLogChecker {
                 : topologyAtReply.getOrDefault(receipt, currentTopology);
     }
 
-    /** Whether the reads by the one meet the writes by the other. */
+    /**
+     * Whether writes under one topology go to the primaries that reads under the other topology
+     * query.
+     */
     static boolean quorumsIntersect(
             Topology readTopology, Topology writeTopology, PartitionId partition, int n) {
         List<NodeId> readPrimaries =
@@ -312,17 +325,16 @@ final class MetadataLogChecker {
                 .anyMatch(list -> list.primaries().equals(readPrimaries));
     }
 
-    /** Who votes in the next slot. */
+    /** The voters of the next slot. */
     Voters voters() {
         return voters;
     }
 
-    /** The newest of what the cluster agreed on. */
     ClusterMetadata latestMetadata() {
         return latestMetadata;
     }
 
-    /** By which rings requests went at that epoch; null where nobody has come to it. */
+    /** Returns the topology of an epoch, or null if the cluster has not reached that epoch. */
     @Nullable Topology topology(Epoch epoch) {
         return topologies.get(epoch);
     }

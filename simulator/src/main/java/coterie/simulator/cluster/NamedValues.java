@@ -16,7 +16,7 @@ final class NamedValues {
 
     private NamedValues() {}
 
-    /** A value of at least so many bytes that is known by its name. */
+    /** Returns a value that starts with the name, and is padded to at least the given size. */
     static Content create(String name, int minBytes) {
         byte[] text = name.getBytes(StandardCharsets.UTF_8);
         byte[] padded = Arrays.copyOf(text, Math.max(minBytes, text.length + 1));

@@ -68,15 +68,15 @@ final class Nemesis {
     }
 
     /**
-     * Crashes a node that has just given a write its dot: before the message leaves, while the disk
-     * syncs, or after.
+     * Sometimes crashes a node that has just issued a dot: before the write is sent, during the
+     * sync, or after it.
      */
     private void maybeCrashCoordinator(NodeId node) {
         if (!stopped && random.nextDouble() < cluster.scenario().nodeFailures().crashRate()) {
             long delay = random.nextLong(LONGEST_WRITE_NANOS);
             Machine machine = cluster.machine(node);
             cluster.scheduler()
-                    .after(delay, "nemesis waits for " + node, () -> crash(List.of(machine)));
+                    .after(delay, "nemesis crashes " + node, () -> crash(List.of(machine)));
         }
     }
 
@@ -127,7 +127,7 @@ final class Nemesis {
     }
 
     private void rollBackDisks() {
-        // Of what is agreed on no copy may be put back: a node would forget what it has promised.
+        // The metadata log must not be rolled back, because the node would lose its Paxos promises.
         boolean hasMetadataLog = cluster.scenario().churn().hasMetadataLog();
         Machine machine = hasMetadataLog ? null : rollbacks.backUpOrRestore();
         if (machine != null) {
@@ -143,8 +143,7 @@ final class Nemesis {
     }
 
     /**
-     * Brings a machine a write that it has no business with, as from a node that goes by another
-     * ring.
+     * Forwards a write to a machine that is not its replica, as a node with a different ring would.
      */
     private void sendMisroutedWrite(Machine machine) {
         Ring ring = cluster.ring();
@@ -154,7 +153,7 @@ final class Nemesis {
                 !ring.preferenceList(ring.partitioner().of(key), 1).isPrimary(machine.id());
         if (process != null && isNonReplica && !cluster.scenario().churn().hasMetadataLog()) {
             String name = "stray-" + misroutedWrites++;
-            cluster.history(key).recordRejected(name, "nothing, since nobody wrote it");
+            cluster.history(key).recordRejected(name, "misrouted to a non-replica");
             Message write =
                     new WriteRequest.ForwardWrite(
                             random.nextLong() >>> 1,
@@ -186,7 +185,7 @@ final class Nemesis {
         cluster.scheduler()
                 .after(
                         durationNanos,
-                        machine.id() + " has its disks back",
+                        machine.id() + " recovers from disk faults",
                         machine::clearDiskFaults);
     }
 

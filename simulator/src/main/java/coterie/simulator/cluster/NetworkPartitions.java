@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
 /** Creates network partitions of various shapes. Each adds to the existing ones. */
 final class NetworkPartitions {
 
-    /** How often a flapping connection goes and comes back. */
+    /** How many times a flapping connection changes between down and up. */
     private static final int FLAPS = 12;
 
     private static final long LONGEST_FLAP_NANOS = 400 * Scenario.MILLIS;
@@ -34,7 +34,7 @@ final class NetworkPartitions {
         }
     }
 
-    /** Cuts the network in two. */
+    /** Splits the nodes into two random groups. */
     void split() {
         split(shuffledNodes());
     }
@@ -52,7 +52,7 @@ final class NetworkPartitions {
         cluster.network().block(peer, node);
     }
 
-    /** Two sides that do not hear each other, or of which only one hears the other. */
+    /** Blocks messages between two groups, in both directions or in only one. */
     private void split(List<NodeId> nodes) {
         boolean oneWay = random.nextInt(3) == 0;
         int splitIndex = random.nextInt(1, nodes.size());
@@ -66,7 +66,7 @@ final class NetworkPartitions {
         }
     }
 
-    /** Each node hears its two neighbours alone. */
+    /** Leaves each node connected only to its two neighbours in the list. */
     private void reduceToRing(List<NodeId> nodes) {
         int size = nodes.size();
         for (int i = 0; i < size; i++) {
@@ -78,7 +78,7 @@ final class NetworkPartitions {
         }
     }
 
-    /** All hear one, and none of the others. */
+    /** Leaves each node connected only to the first node. */
     private void reduceToStar(List<NodeId> nodes) {
         List<NodeId> leaves = nodes.subList(1, nodes.size());
         for (NodeId node : leaves) {
@@ -86,7 +86,7 @@ final class NetworkPartitions {
         }
     }
 
-    /** Two nodes hear each other now and then. */
+    /** Repeatedly disconnects and reconnects two nodes. */
     private void flap(NodeId node, NodeId peer, int remainingFlaps) {
         if (remainingFlaps == 0) {
             return;

@@ -10,7 +10,7 @@ import coterie.storage.UpdateOutcome;
 /** Observes the messages, storage operations and events of the nodes in a run, as they happen. */
 interface NodeObserver {
 
-    /** Tells nobody. */
+    /** Ignores everything. */
     NodeObserver NONE = new NodeObserver() {};
 
     /** A node sends a message to another one, or to itself. */
@@ -19,15 +19,15 @@ interface NodeObserver {
     /** A message will not arrive. */
     default void onLost(NodeId from, NodeId to, Packet packet) {}
 
-    /** A node's engine reads what it holds. */
+    /** A node's engine has read a record. */
     default void onRead(NodeId node, Key key, RecordLookup lookup) {}
 
-    /** A node's engine has decided what becomes of a record, and begins to sync it. */
+    /** A node's engine has computed the change to a record, and starts to sync it. */
     default void onMerged(NodeId node, Key key, Change change) {}
 
     /** An update of a node's engine has ended. */
     default void onCompleted(NodeId node, Key key, UpdateOutcome outcome) {}
 
-    /** A node counts an event. */
+    /** A node has recorded an event. */
     default void onEvent(NodeId node, Event event) {}
 }

@@ -107,7 +107,7 @@ final class ObservedEngine implements StorageEngine {
         private boolean replacesCorruptHint;
 
         /**
-         * @param precedingWrite of the write that stands before it in the same commit
+         * @param precedingWrite the observer of the preceding write in the same commit, or null
          */
         Observer(CommitStep step, @Nullable Observer precedingWrite) {
             this.slot = step.slot();
@@ -162,7 +162,7 @@ final class ObservedEngine implements StorageEngine {
             listener.onCompleted(outcome);
         }
 
-        /** Whether the disk has a hint in this place that cannot be read. */
+        /** Whether this step's slot is a hint that is corrupt on disk. */
         private boolean hasCorruptHint() {
             return slot instanceof Slot.Hint(NodeId target, Key key)
                     && cluster.machine(node).disks().hasCorruptHint(target, key);
@@ -195,7 +195,8 @@ final class ObservedEngine implements StorageEngine {
     }
 
     /**
-     * Answers at once or, as an engine may, a little later, with what was held when it was asked.
+     * Returns the record as of the call, either synchronously or after a short delay, as a real
+     * engine may.
      */
     @Override
     public void read(Key key, Consumer<RecordLookup> listener) {

@@ -5,8 +5,11 @@ import coterie.replication.transport.message.MessageCodec;
 import coterie.storage.binary.MalformedException;
 import org.jspecify.annotations.Nullable;
 
-/** An encoded message. */
-@SuppressWarnings("ArrayRecordComponent") // on its way, compared by nobody
+/**
+ * A message in flight. It is encoded in {@code bytes}, unless it has no codec and is carried in
+ * {@code unencoded}.
+ */
+@SuppressWarnings("ArrayRecordComponent") // packets are never compared
 record Packet(String name, byte[] bytes, @Nullable Message unencoded) {
     MessageCodec.Decoded decode() throws MalformedException {
         return unencoded == null

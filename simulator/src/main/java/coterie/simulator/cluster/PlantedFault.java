@@ -5,81 +5,95 @@ package coterie.simulator.cluster;
  * Faults are injected by the simulator's wrappers and are not in the node's code.
  */
 public enum PlantedFault {
-    /** No mistake. */
+    /** No fault. */
     NONE,
-    /** A shard that crashed goes on under its old incarnation. */
+    /** A shard keeps its old incarnation after a crash. */
     KEEPS_INCARNATION,
-    /** A record that was lost and made again goes on under its old birth. */
+    /** A replica that lost a record recreates it under its old actor, instead of a new one. */
     KEEPS_BIRTH,
     /** A strict read's write-back is not sent, yet counts as stored. */
     DROPS_WRITE_BACK,
-    /** A node that stands in for an unreachable primary counts as that primary. */
+    /** A fallback for an unreachable primary is counted as that primary. */
     COUNTS_FALLBACK,
     /** An update is acknowledged before it is synced. */
     ACKNOWLEDGES_EARLY,
-    /** Of two siblings that meet, the one with the earlier wall-clock time is dropped. */
+    /** A merge keeps only the sibling with the latest wall-clock time. */
     MERGES_BY_WALL_CLOCK,
-    /** A record that may have forgotten something counts for strict reads. */
+    /** An unverified record, which may lack writes, counts towards strict reads. */
     TRUSTS_UNVERIFIED,
     /** A write that is forwarded twice is carried out twice. */
     FORGETS_FORWARDED,
-    /** A forwarded write that was made is said to have been shed. */
+    /** A forwarded write that was applied is reported as rejected because of overload. */
     DENIES_FORWARDED,
-    /** The node that coordinated a forwarded write is named in place of all who acknowledged it. */
+    /**
+     * The receipt of a forwarded write lists the coordinator instead of each replica that
+     * acknowledged it.
+     */
     INVENTS_EVIDENCE,
-    /** A replica is sent a value again that was superseded. */
+    /** A superseded value is sent to a replica again. */
     RESURRECTS,
-    /** A writer is told a context that covers all that its coordinator holds, seen or not. */
+    /**
+     * A write returns a context that covers all the coordinator's siblings, even those that the
+     * client has not seen.
+     */
     CLAIMS_UNSEEN,
-    /** A writer is told a context that covers nothing. */
+    /** A write returns an empty context. */
     FORGETS_CONTEXT,
-    /** A timer of more than a second never fires: no deadline does. */
+    /** Timers of more than a second, such as request deadlines, never fire. */
     LOSES_TIMERS,
     /** A timer of more than a second takes twice as long. */
     DELAYS_TIMERS,
     /** A replica lists all keys but the first. */
     HIDES_KEYS,
-    /** A replica says that it keeps what others bring it, and does not. */
+    /** A replica acknowledges records from other nodes without storing them. */
     IGNORES_MERGES,
-    /** A node that starts forgets what it kept for others. */
+    /** A node deletes its hints at start-up. */
     DROPS_HINTS,
-    /** A hint that counted towards a W expires like any other. */
+    /** A hint that counted towards a write quorum expires like any other hint. */
     UNCOUNTS_HINTS,
-    /** A hint that was brought to its target is removed, though it has changed since. */
+    /** A delivered hint is removed even if it has changed since it was sent. */
     REMOVES_CHANGED_HINTS,
-    /** That a comparison is owed for a hint that was given up is never noted. */
+    /** No pending repair is stored for a discarded hint. */
     FORGETS_OWED,
-    /** A tombstone is collected when some time has passed, whoever may not have it. */
+    /** A tombstone is purged after a fixed time, even if some replicas lack it. */
     COLLECTS_ON_TIME_ALONE,
-    /** A context is shortened when some time has passed, whoever may still have what it covers. */
+    /**
+     * A context is pruned after a fixed time, even if some replicas still store values that it
+     * covers.
+     */
     SHORTENS_ON_TIME_ALONE,
-    /** A replica that lost its disk answers strict reads as if it knew all. */
+    /** A replica that lost its disk replies to strict reads as if it were verified. */
     ANSWERS_UNVERIFIED,
-    /** A node that crashed compares by the trees that it had at its last clean end. */
+    /** After a crash, a node uses outdated Merkle trees for anti-entropy repair. */
     TRUSTS_STALE_TREES,
-    /** What is owed for a hint that was given up is settled without a comparison. */
+    /** The pending repair for a discarded hint is marked as done without a repair session. */
     SETTLES_UNPAID,
-    /** A replica says that it was compared with all others, whenever it is asked. */
+    /**
+     * A replica always reports that it has completed anti-entropy repair with all other replicas.
+     */
     CLAIMS_COMPARISONS,
-    /** A replica says that it holds nothing, whatever it holds. */
+    /** A replica always reports that it has no records. */
     DENIES_RECORDS,
-    /** A witness does not say how old the life is that it remembers. */
+    /** A witness in a rollback check omits the age of the process run that it has recorded. */
     ACCUSES_BY_ANY_LIFE,
 
-    /** A member says that it goes by the newest epoch, whatever its requests go by. */
+    /** A member reports the latest epoch, even if its requests still use an older one. */
     CLAIMS_EPOCH,
-    /** A member says that it has all copies that it has yet to make, so that it is read from. */
+    /** A member reports unfinished transfers as complete, so that reads move to it too early. */
     CLAIMS_COPIES,
-    /** A member makes its copies though others have not come to the change's beginning yet. */
+    /**
+     * A member starts its transfers before all other members have adopted the first epoch of the
+     * ring change.
+     */
     SKIPS_DRAIN,
-    /** A member takes its lease for given whenever it asks for it. */
+    /** A member that cannot reach the leader treats its ring lease as renewed. */
     IGNORES_LEASE,
-    /** A node's clock stands still while its machine sleeps. */
+    /** A node's clock stops while its machine is suspended. */
     SLEEPS_THROUGH_LEASE,
-    /** Whoever leads does not wait for the leases of members that are silent. */
+    /** The leader does not wait for the leases of unresponsive members to expire. */
     PASSES_THE_SILENT,
-    /** While the ring changes, writes go to the ring that is read from alone. */
+    /** During a ring change, writes go only to the ring that serves reads. */
     WRITES_TO_ONE_RING,
-    /** An old replica drops what it is to lose as soon as a change begins. */
+    /** An old replica drops the records that are moving away as soon as a ring change begins. */
     DROPS_TOO_EARLY;
 }

@@ -42,7 +42,9 @@ final class RepairMessageFuzzer {
         this.random = random;
     }
 
-    /** What is said in place of the message. */
+    /**
+     * Returns an invalid replacement for an anti-entropy message, and any other message unchanged.
+     */
     Message fuzz(Message message) {
         return switch (message) {
             case RepairRequest.TreeNode node -> invalidRequest(node);
@@ -109,7 +111,7 @@ final class RepairMessageFuzzer {
         };
     }
 
-    /** Records that come twice are out of order. */
+    /** Duplicates the records, which violates their sort order. */
     private static RepairReply invalidReply(RepairReply.Records page) {
         List<RepairReply.RecordCopy> duplicated = new ArrayList<>(page.records());
         duplicated.addAll(page.records());
@@ -120,7 +122,7 @@ final class RepairMessageFuzzer {
         List<ExpectedVersion> invalidVersions = new ArrayList<>(versions.versions());
         switch (random.nextInt(3)) {
             case 0 -> invalidVersions.addAll(versions.versions());
-            // Twice, so that it is out of order even where it is in its place.
+            // Added twice, so that the order is violated even if the key happens to sort last.
             case 1 -> invalidVersions.addAll(List.of(ARBITRARY_VERSION, ARBITRARY_VERSION));
             default -> {
                 return new RepairReply.Rehashed(versions.id(), versions.epoch());

@@ -8,7 +8,6 @@ import java.util.SplittableRandom;
  */
 final class RepairPhaseNemesis {
 
-    /** How long they go on. */
     static final long DURATION_NANOS = 12_000 * Scenario.MILLIS;
 
     private static final long LONGEST_PAUSE_NANOS = 2_000 * Scenario.MILLIS;
@@ -44,13 +43,13 @@ final class RepairPhaseNemesis {
             cluster.scheduler()
                     .after(
                             random.nextLong(LONGEST_PARTITION_NANOS),
-                            "aftershock",
+                            "repair phase nemesis",
                             cluster.network()::heal);
         }
         cluster.scheduler()
                 .after(
                         random.nextLong(LONGEST_PAUSE_NANOS),
-                        "aftershock",
+                        "repair phase nemesis",
                         () -> injectFailuresUntil(endNanos));
     }
 }

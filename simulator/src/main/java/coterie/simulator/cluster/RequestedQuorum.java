@@ -26,23 +26,25 @@ record RequestedQuorum(
         int required) {
 
     /**
-     * How many primaries at least an answer rests on: none that one could count on where fallbacks
-     * may have answered.
+     * The minimum number of primaries that contribute to a successful response. It is 0 for a
+     * sloppy quorum, which fallbacks can satisfy.
      */
     int guaranteedPrimaries() {
         return isSloppy() ? 0 : required;
     }
 
-    /** What R or W comes to where there are no more replicas than these, since members went. */
+    /**
+     * Returns R or W for this number of replicas, which can be less than N after members have left.
+     */
     int requiredFor(int replicas) {
         ReplicaCount requested = count != null ? count : ReplicaCount.Symbolic.QUORUM;
         return replicas >= resolvedN ? required : Math.min(requested.resolve(replicas), replicas);
     }
 
     /**
-     * Whether what a read has shown must never be lost. A hint that counted towards no quorum may
-     * expire though somebody has seen it; and what a node took that is a member no more and could
-     * not know it, or whose joining is undone, goes with it.
+     * Whether the writes that a read returned must never be lost. This is not guaranteed for a
+     * fallback, whose hint may expire if it counted towards no quorum. Nor is it guaranteed for a
+     * node that was removed without knowing it, or whose join may be cancelled.
      */
     boolean guaranteesDurability(QuorumReceipt receipt, Topology topology) {
         return receipt.replicas().stream()
@@ -56,7 +58,8 @@ record RequestedQuorum(
     }
 
     /**
-     * Mostly majorities of the bucket's N, so that requests have something to promise each other.
+     * Draws a random quorum. Most are majorities of the bucket's N, so that quorums intersect and
+     * there are guarantees to check.
      */
     static RequestedQuorum draw(SplittableRandom random, int members) {
         int maxN = Math.min(members, StoredRecord.MAX_REPLICA_COUNT);
@@ -79,7 +82,7 @@ record RequestedQuorum(
         return of(n, count, kind, resolvedN);
     }
 
-    /** The same, with nothing left to the bucket. */
+    /** Returns an equivalent quorum that does not depend on the bucket's properties. */
     RequestedQuorum withExplicitDefaults() {
         return new RequestedQuorum(
                 resolvedN,
@@ -89,13 +92,13 @@ record RequestedQuorum(
                 required);
     }
 
-    /** All replicas that there can be. */
+    /** A strict quorum of all replicas, with the largest possible N. */
     static RequestedQuorum allReplicas(int members) {
         int maxN = Math.min(members, StoredRecord.MAX_REPLICA_COUNT);
         return of(maxN, ReplicaCount.Symbolic.ALL, Quorum.Kind.STRICT, maxN);
     }
 
-    /** So many of the first n replicas, and no fallback. */
+    /** A quorum that counts only the n primaries. */
     static RequestedQuorum strict(int n, ReplicaCount.Symbolic count) {
         return of(n, count, Quorum.Kind.STRICT, n);
     }

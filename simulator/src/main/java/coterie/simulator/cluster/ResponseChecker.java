@@ -34,7 +34,7 @@ final class ResponseChecker {
         this.violations = cluster.violations();
     }
 
-    /** A read that begins now. */
+    /** Registers a read that starts now. */
     PendingRead beginRead(
             SimulatedProcess process,
             Key key,
@@ -48,7 +48,7 @@ final class ResponseChecker {
                         + key
                         + " from "
                         + quorum
-                        + (minContext == null ? "" : ", at least " + minContext);
+                        + (minContext == null ? "" : ", with minimum context " + minContext);
         return new PendingRead(
                 new ClientRequest(cluster, process, description, timeoutNanos),
                 key,
@@ -83,9 +83,7 @@ final class ResponseChecker {
             this.obsoleteWrites = obsoleteWrites;
         }
 
-        /**
-         * Checks the answer and returns the context that the client now has, if it was told one.
-         */
+        /** Checks the response and returns its context, or null if the read failed. */
         @Nullable CausalContext check(ReadOutcome outcome) {
             if (!(outcome instanceof ReadOutcome.Read read)) {
                 return null;
@@ -110,7 +108,7 @@ final class ResponseChecker {
                 violations.require(
                         missing.isEmpty(),
                         Rule.CONTEXT_IS_HONOURED,
-                        reader + " shows less than it was to show: " + context);
+                        reader + " returned less than its minimum context: " + context);
             }
             checkReceipt(key, quorum, read.receipt(), request, true);
             return context;
@@ -121,7 +119,7 @@ final class ResponseChecker {
         }
     }
 
-    /** A write that begins now. */
+    /** Registers a write that starts now. */
     PendingWrite beginWrite(
             SimulatedProcess process,
             Key key,
@@ -138,7 +136,7 @@ final class ResponseChecker {
                         + quorum
                         + " of "
                         + key
-                        + " after "
+                        + " with context "
                         + requestContext;
         return new PendingWrite(
                 new ClientRequest(cluster, process, description, timeoutNanos),
@@ -169,9 +167,7 @@ final class ResponseChecker {
             this.value = value;
         }
 
-        /**
-         * Checks the answer and returns the context that the client now has, if it was told one.
-         */
+        /** Checks the response and returns its context, or null if the write failed. */
         @Nullable CausalContext check(WriteOutcome outcome) {
             switch (outcome) {
                 case WriteOutcome.Written written -> {
@@ -181,7 +177,7 @@ final class ResponseChecker {
                     violations.require(
                             !(rejected.reason() instanceof Change.UnissuedDot),
                             Rule.DOTS_ARE_UNIQUE,
-                            "'" + request + "' was refused: " + rejected.reason());
+                            "'" + request + "' was rejected: " + rejected.reason());
                     recordNotApplied(outcome);
                 }
                 case Failure.QuorumNotMet notMet -> {
@@ -214,7 +210,7 @@ final class ResponseChecker {
             violations.require(
                     !candidates.isEmpty(),
                     Rule.NO_WRITE_LOST,
-                    writer + " was acknowledged and never made");
+                    writer + " was acknowledged but never applied");
             BitSet knownWrites = history.writesKnownToClient(requestContext);
             candidates.forEach(write -> KeyHistory.addWithCausalPast(knownWrites, write));
             history.recordClientContext(context, knownWrites, writer);
@@ -223,7 +219,7 @@ final class ResponseChecker {
                 violations.require(
                         context.covers(write.dot()),
                         Rule.CONTEXT_IS_HONOURED,
-                        writer + " got a context without it: " + context);
+                        writer + " got a context that omits its own write: " + context);
                 if (!anyReplicaLostData(receipt, request)) {
                     cluster.guarantees(key)
                             .recordAcknowledgedWrite(
@@ -237,14 +233,15 @@ final class ResponseChecker {
                 violations.require(
                         missing.isEmpty(),
                         Rule.CONTEXT_IS_HONOURED,
-                        writer + " got a context that covers less: " + context);
+                        writer + " got a context that does not cover the one it sent: " + context);
             }
             checkReceipt(key, quorum, receipt, request, false);
             return context;
         }
 
         /**
-         * This write; deletions are not told apart, so there may be more than one that it might be.
+         * Finds this request's write in the history. Deletes have no unique value, so several may
+         * match.
          */
         private List<Write> candidateWrites(KeyHistory history, QuorumReceipt receipt) {
             if (value instanceof Tombstone) {
@@ -267,12 +264,12 @@ final class ResponseChecker {
                             + write
                             + " of "
                             + key
-                            + " and has it, or its N, not on its disk");
+                            + " but its disk lacks the write or its replica count");
         }
 
         /**
-         * What a fallback had kept it may have brought to its primary, or to another one of those
-         * by the largest N that any write of the key asked for; which may have lost its disk since.
+         * A fallback may already have delivered its hint, to the target or to any other primary
+         * under the largest N. That primary may since have lost its disk.
          */
         private boolean isOnDisk(Write write, Target replica) {
             Disks disks = cluster.machine(replica.node()).disks();
@@ -297,14 +294,17 @@ final class ResponseChecker {
         }
     }
 
-    /** Whether one of those on whom an answer rests has lost its disk since it was asked. */
+    /** Whether a replica in the receipt has lost data since the request started. */
     private boolean anyReplicaLostData(QuorumReceipt receipt, ClientRequest request) {
         return receipt.replicas().stream()
                 .anyMatch(replica ->
                         cluster.machine(replica.node()).hasLostDataSince(request.startNanos()));
     }
 
-    /** Whether one of them has forgotten what it held since it was asked, and does not know it. */
+    /**
+     * Whether a replica in the receipt was rolled back since the request started, possibly without
+     * detecting it.
+     */
     private boolean anyReplicaRestored(QuorumReceipt receipt, ClientRequest request) {
         return receipt.replicas().stream()
                 .anyMatch(replica ->
@@ -312,8 +312,9 @@ final class ResponseChecker {
     }
 
     /**
-     * By the rings of the epoch at which it was given; a write needs its W in each of two. Reads
-     * that begin later must meet it, and a read the writes from before it began.
+     * Checks the receipt against the rings of its epoch. During a ring change, a write needs W
+     * replicas in both rings. A strict write's quorum must intersect those of later reads, and a
+     * strict read's quorum those of earlier writes.
      */
     private void checkReceipt(
             Key key,
@@ -325,7 +326,9 @@ final class ResponseChecker {
         Topology readStartTopology = isRead ? request.topologyAtStart() : null;
         Topology topology = cluster.metadataChecker().topology(receipt.epoch());
         if (topology == null) {
-            violations.report(Rule.EVIDENCE_COUNTS, description + " rests on no epoch: " + receipt);
+            violations.report(
+                    Rule.EVIDENCE_COUNTS,
+                    description + " has a receipt with an unknown epoch: " + receipt);
             return;
         }
         PartitionId partition = cluster.partitioner().of(key);
@@ -350,7 +353,11 @@ final class ResponseChecker {
         violations.require(
                 isValid,
                 Rule.EVIDENCE_COUNTS,
-                description + " rests on " + receipt + " of " + preferenceLists);
+                description
+                        + " has the invalid receipt "
+                        + receipt
+                        + " for the preference lists "
+                        + preferenceLists);
         if (!quorum.isSloppy()) {
             Topology latestTopology =
                     cluster.metadataChecker().topologyAtResponse(receipt, request.node());
@@ -364,11 +371,14 @@ final class ResponseChecker {
             violations.require(
                     intersects,
                     Rule.EPOCHS_MEET,
-                    description + " was answered by epoch " + topology.epoch());
+                    description + " was served under the outdated epoch " + topology.epoch());
         }
     }
 
-    /** Enough of a list's places, each taken by a node of its own. */
+    /**
+     * Whether enough of the list's primaries are represented in the receipt, each by a different
+     * node.
+     */
     private static boolean hasQuorum(
             PreferenceList list, RequestedQuorum quorum, QuorumReceipt receipt) {
         List<NodeId> counted =
@@ -380,7 +390,10 @@ final class ResponseChecker {
                 && new TreeSet<>(counted).size() == counted.size();
     }
 
-    /** A fallback takes a place of a list in which it has none itself. */
+    /**
+     * A fallback counts only in a sloppy quorum, and only for a list in which it is not itself a
+     * primary.
+     */
     private static boolean countsTowardsQuorum(
             Target target, RequestedQuorum quorum, List<PreferenceList> preferenceLists) {
         return preferenceLists.stream()
@@ -392,12 +405,13 @@ final class ResponseChecker {
 
     void checkReplicaRead(Key key, NodeId member, ReadOutcome outcome) {
         if (outcome instanceof ReadOutcome.Read read) {
-            cluster.history(key).checkSiblings(read.siblings(), "what " + member + " holds");
+            cluster.history(key).checkSiblings(read.siblings(), "the replica read from " + member);
         }
     }
 
     /**
-     * Checks that a listing shows no key but what somebody wrote, in order and within its bounds.
+     * Checks that a listing contains only keys that were written, in order, and within its prefix
+     * and limit.
      */
     void checkListing(ListRequest request, ListOutcome outcome) {
         if (outcome instanceof ListOutcome.Listed listed) {
@@ -413,13 +427,13 @@ final class ResponseChecker {
                 violations.require(
                         isAscending && wasWritten && hasPrefix,
                         Rule.LISTING_IS_TRUE,
-                        request.bucket() + " lists " + key);
+                        request.bucket() + " lists an unexpected or out-of-order key: " + key);
                 previousKey = bytes;
             }
             violations.require(
                     listed.keys().size() <= request.limit(),
                     Rule.LISTING_IS_TRUE,
-                    listed.keys().size() + " keys are more than " + request.limit());
+                    listed.keys().size() + " listed keys exceed the limit of " + request.limit());
         }
     }
 

@@ -19,9 +19,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Generates the random changes that the {@link SimulatedOperator} requests. A machine is abandoned
- * only if the guarantees tolerate it: whatever was acknowledged or read is on another replica's
- * disk, and a majority of the voters remains.
+ * Generates the random changes that the {@link SimulatedOperator} requests. A machine is declared
+ * dead only if the guarantees tolerate it: whatever was acknowledged or read is on another
+ * replica's disk, and a majority of the voters remains.
  */
 final class RingChangeGenerator {
 
@@ -40,7 +40,7 @@ final class RingChangeGenerator {
         this.wipes = new DiskWipes(cluster, random.split());
     }
 
-    /** The next wish, or null where chance came up with one that cannot be. */
+    /** Draws the next change, or returns null if the drawn change is not possible. */
     @Nullable PlannedChange draw(Membership membership) {
         List<Member> members = List.copyOf(membership.ring().members());
         Member member = members.get(random.nextInt(members.size()));
@@ -62,13 +62,18 @@ final class RingChangeGenerator {
         };
     }
 
-    /** Whether it names a newcomer who was let in, and is gone since the change was undone. */
+    /**
+     * Whether the change adds a machine that is already a former member, because an earlier attempt
+     * was cancelled.
+     */
     boolean addsFormerMember(PlannedChange planned, Membership membership) {
         return membership.formerMembers().contains(planned.change().subject())
                 && planned.newMachine() != null;
     }
 
-    /** The same, with another newcomer. */
+    /**
+     * Plans a replacement again with a different new machine. Other changes are returned unchanged.
+     */
     PlannedChange withFreshMachine(PlannedChange planned) {
         if (planned.change().departingMembers().isEmpty()) {
             return planned;
@@ -82,7 +87,7 @@ final class RingChangeGenerator {
                 planned.removesDeadMachine());
     }
 
-    /** A wish beside the one in progress, which cannot be granted. */
+    /** Draws a change to request while another is in progress, which the cluster must reject. */
     @Nullable RingChange drawConcurrentChange(Membership membership) {
         List<Member> members = List.copyOf(membership.ring().members());
         return members.isEmpty()
@@ -90,7 +95,7 @@ final class RingChangeGenerator {
                 : new RingChange.Leave(members.get(random.nextInt(members.size())).id(), false);
     }
 
-    /** Other properties of some bucket, of no more replicas than members must stay. */
+    /** Draws new properties for a bucket. N never exceeds the minimum number of members. */
     Command drawBucketChange() {
         List<Key> keys = cluster.scenario().keys();
         List<ReplicaCount> counts = List.of(ReplicaCount.Symbolic.values());
@@ -123,7 +128,7 @@ final class RingChangeGenerator {
         return planIfAccepted(membership, new RingChange.Leave(member.id(), false), null);
     }
 
-    /** By a standby, where there is one, or by one that joins for it. */
+    /** Replaces the member with a standby if there is one, and otherwise with a new machine. */
     private @Nullable PlannedChange planReplacement(
             Membership membership, Member member, boolean isDead) {
         List<Member> standbys =
@@ -148,7 +153,10 @@ final class RingChangeGenerator {
                 : null;
     }
 
-    /** Kills whom it removes, permanently. */
+    /**
+     * Declares the departing machines dead and plans their removal. Returns null if their loss
+     * would not be tolerable.
+     */
     private @Nullable PlannedChange planDeadRemoval(Membership membership, RingChange change) {
         List<Machine> victims = change.departingMembers().stream().map(cluster::machine).toList();
         if (!cluster.metadataChecker().isBootstrapped()
@@ -172,7 +180,8 @@ final class RingChangeGenerator {
         Function<Function<NodeId, RingChange>, RingChange> forBoth =
                 changeFor ->
                         RingChange.of(List.of(changeFor.apply(first), changeFor.apply(second)));
-        // Two dead replicas of a strong key need an operator who accepts the loss.
+        // With strong keys, two members are never removed as dead together, because an operator
+        // would then have to accept a loss of data.
         return switch (random.nextInt(cluster.hasStrongKeys() ? 2 : 4)) {
             case 0 ->
                     planIfAccepted(
@@ -197,7 +206,7 @@ final class RingChangeGenerator {
                 instanceof RingChangeResult.Accepted;
     }
 
-    /** Another machine, which waits to be let in. */
+    /** Adds a machine that stays out of use until it joins. */
     private Machine addMachine() {
         NodeId id = new NodeId("m" + ++newMachineCount);
         List<Integer> choices = new ArrayList<>(List.of(1, 2, 4));
@@ -207,7 +216,10 @@ final class RingChangeGenerator {
         return machine;
     }
 
-    /** A change has ended; whom it gave up may come back one day, and find that it is nobody. */
+    /**
+     * Sometimes restarts a machine that was declared dead, which must then discover that it is no
+     * longer a member.
+     */
     void onChangeFinished(PlannedChange planned) {
         for (NodeId departing : planned.change().departingMembers()) {
             if (planned.removesDeadMachine() && random.nextInt(3) == 0) {

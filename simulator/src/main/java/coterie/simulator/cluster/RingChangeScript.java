@@ -46,12 +46,10 @@ final class RingChangeScript {
         this.checker = new ResponseChecker(cluster);
     }
 
-    /** A node of that name joins. */
     Machine join(String name) {
         return join(name, 1);
     }
 
-    /** A node of that name joins, and takes so many shares. */
     Machine join(String name, int weight) {
         Machine newMachine = addMachine(name);
         Member member = new Member(newMachine.id(), Member.DEFAULT_ZONE, weight);
@@ -64,14 +62,17 @@ final class RingChangeScript {
                 new PlannedChange(new RingChange.Leave(new NodeId(name), true), null, false));
     }
 
-    /** Removes a node, which is dead from now on. */
+    /** Kills a node and requests its removal. */
     void killAndRemove(String name) {
         machine(name).declareDead();
         operator.request(
                 new PlannedChange(new RingChange.Remove(new NodeId(name), true), null, true));
     }
 
-    /** Another one takes a node's place; if that one is dead, it is from now on. */
+    /**
+     * Requests the replacement of a node by a new machine, which is returned. If {@code isDead} is
+     * set, the old node is killed first.
+     */
     Machine replace(String name, String replacementName, boolean isDead) {
         Machine newMachine = addMachine(replacementName);
         if (isDead) {
@@ -86,12 +87,12 @@ final class RingChangeScript {
         return newMachine;
     }
 
-    /** Has another change proposed through a node. */
+    /** Proposes a change directly through a node, bypassing the operator. */
     void propose(String entryNode, RingChange change) {
         propose(entryNode, new Command.Begin(change, SimulatedCluster.address(change.subject())));
     }
 
-    /** Has a node tell the cluster that it has this disk. */
+    /** Makes a node register this disk id in the cluster metadata. */
     void registerDisk(String name, long id) {
         propose(name, new Command.SetDisk(new NodeId(name), id));
     }
@@ -103,7 +104,7 @@ final class RingChangeScript {
         }
     }
 
-    /** What has become of those. */
+    /** The results of the direct proposals so far. */
     List<ProposalResult> proposalResults() {
         return proposalResults;
     }
@@ -115,7 +116,7 @@ final class RingChangeScript {
         return machine;
     }
 
-    /** Runs the task when the cluster comes to that step, or to the end of a change, every time. */
+    /** Runs the task whenever a ring change reaches the step or, if the step is null, finishes. */
     void atStep(@Nullable Step step, Runnable task) {
         cluster.metadataChecker()
                 .addEpochListener(membership -> {
@@ -137,10 +138,10 @@ final class RingChangeScript {
     void after(long millis, Runnable task) {
         lastTaskNanos =
                 Math.max(lastTaskNanos, cluster.scheduler().now() + millis * Scenario.MILLIS);
-        cluster.scheduler().after(millis * Scenario.MILLIS, "as the test wants", task);
+        cluster.scheduler().after(millis * Scenario.MILLIS, "scripted task", task);
     }
 
-    /** The machine dies so much later, and comes back after as much time again. */
+    /** Crashes the machine after the delay, and restarts it after the downtime. */
     void crashAndRestart(Machine machine, long delayMillis, long downMillis) {
         after(
                 delayMillis,
@@ -150,7 +151,7 @@ final class RingChangeScript {
                 });
     }
 
-    /** Nothing gets through between these and all others for so long. */
+    /** Blocks all messages between the group and the other nodes for the given time. */
     void isolate(List<Machine> group, long millis) {
         blockIncoming(group);
         for (Machine machine : group) {
@@ -159,7 +160,9 @@ final class RingChangeScript {
         after(millis, cluster.network()::heal);
     }
 
-    /** These hear nobody but each other for so long, and are heard by all. */
+    /**
+     * Blocks messages from other nodes to the group for the given time. The group can still send.
+     */
     void blockIncoming(List<Machine> group, long millis) {
         blockIncoming(group);
         after(millis, cluster.network()::heal);
@@ -171,7 +174,7 @@ final class RingChangeScript {
         }
     }
 
-    /** All but these, whoever is about to come among them. */
+    /** Includes machines that are about to join. */
     private Set<NodeId> nodesOutside(List<Machine> group) {
         Set<NodeId> others = new TreeSet<>(cluster.nodes());
         newMachines.forEach(newMachine -> others.add(newMachine.id()));
@@ -179,7 +182,7 @@ final class RingChangeScript {
         return others;
     }
 
-    /** Writes each key through that node, to all of the first n of its replicas. */
+    /** Writes every key through the node, with a strict quorum and W = N. */
     void writeKeysToAllReplicas(Machine entryNode, int n) {
         SimulatedProcess process = entryNode.process();
         if (process == null) {
@@ -196,7 +199,7 @@ final class RingChangeScript {
                             null,
                             value,
                             REQUEST_TIMEOUT_NANOS,
-                            "the director");
+                            "the test script");
             process.node()
                     .ordinaryKeys()
                     .put(
@@ -212,7 +215,7 @@ final class RingChangeScript {
         }
     }
 
-    /** Reads each key through that node, from any one of the first n of its replicas. */
+    /** Reads every key through the node, with a strict quorum and R = 1. */
     void readKeysFromOneReplica(Machine entryNode, int n) {
         SimulatedProcess process = entryNode.process();
         if (process == null) {
@@ -222,7 +225,7 @@ final class RingChangeScript {
             RequestedQuorum quorum = RequestedQuorum.strict(n, ReplicaCount.Symbolic.ONE);
             ResponseChecker.PendingRead pendingRead =
                     checker.beginRead(
-                            process, key, quorum, null, REQUEST_TIMEOUT_NANOS, "the director");
+                            process, key, quorum, null, REQUEST_TIMEOUT_NANOS, "the test script");
             process.node()
                     .ordinaryKeys()
                     .get(
@@ -237,7 +240,7 @@ final class RingChangeScript {
         }
     }
 
-    /** Stands still, and then goes on as if nothing had been. */
+    /** Stalls all shards of the machine for the given time. */
     void pause(Machine machine, long millis) {
         SimulatedProcess process = machine.process();
         for (int shard = 0; process != null && shard < machine.shardCount(); shard++) {
@@ -246,8 +249,8 @@ final class RingChangeScript {
     }
 
     /**
-     * These machines sleep for so long and wake together. For as much time as is given besides they
-     * hear nobody but each other.
+     * Suspends the machines for {@code millis}. They resume together, and stay isolated from the
+     * other nodes for another {@code isolatedMillis}.
      */
     void suspend(List<Machine> group, long millis, long isolatedMillis) {
         isolate(group, millis + isolatedMillis);
@@ -259,7 +262,10 @@ final class RingChangeScript {
         }
     }
 
-    /** Who leads, as the nodes that run see it; the first one where nobody does. */
+    /**
+     * Returns the leader according to the running nodes, or the first machine if no leader is
+     * running.
+     */
     Machine leader() {
         for (SimulatedProcess process : cluster.processes()) {
             NodeId leader = process.node().metadataLog().leader();
@@ -270,7 +276,7 @@ final class RingChangeScript {
         return cluster.machines().getFirst();
     }
 
-    /** One of the founders that runs, but none of these. */
+    /** Picks a running initial member that is not excluded. */
     Machine anyMemberExcept(Machine... excluded) {
         List<Machine> others =
                 cluster.scenario().nodes().stream()
@@ -282,8 +288,8 @@ final class RingChangeScript {
     }
 
     /**
-     * Two founders without whom the others still agree: one that has no vote, and one that has and
-     * does not lead.
+     * Returns two initial members that the metadata log does not need: a non-voter, and a voter
+     * that is not the leader.
      */
     List<Machine> nonVoterAndFollower() {
         List<NodeId> voters = cluster.metadataChecker().voters().nodes();
@@ -297,7 +303,6 @@ final class RingChangeScript {
         return List.of(nonVoter, anyMemberExcept(leader, nonVoter));
     }
 
-    /** Whether something is still to happen. */
     boolean hasPendingTasks() {
         return cluster.scheduler().now() < lastTaskNanos;
     }

@@ -40,7 +40,7 @@ final class RingFaultInjector {
         this.fault = cluster.scenario().fault();
     }
 
-    /** What is sent in place of the message, or null if nothing is, and its answer only made up. */
+    /** Returns the message to send, or null if it is dropped and its reply is faked. */
     @Nullable Message alterOutgoing(NodeId to, Message message) {
         return switch (message) {
             case RingReport report when fault == PlantedFault.CLAIMS_EPOCH ->
@@ -88,7 +88,10 @@ final class RingFaultInjector {
 
     private void fakeReply(NodeId from, Message message) {
         cluster.scheduler()
-                .after(1_000, process.self() + " pretends", () -> process.deliver(from, message));
+                .after(
+                        1_000,
+                        process.self() + " receives a faked reply",
+                        () -> process.deliver(from, message));
     }
 
     private Epoch newestEpoch() {
@@ -114,7 +117,7 @@ final class RingFaultInjector {
                         .isPrimary(node);
     }
 
-    /** What is heard in place of the message. */
+    /** Returns the message that the node receives. */
     Message alterIncoming(NodeId from, Message message) {
         if (fault == PlantedFault.PASSES_THE_SILENT
                 && message instanceof RingReport report
@@ -146,7 +149,7 @@ final class RingFaultInjector {
                 || cluster.network().isBlocked(member, process.self());
     }
 
-    /** The process goes by this from now on. */
+    /** Called when the process starts to use new cluster metadata. */
     void onMetadata(ClusterMetadata state) {
         Topology topology = state.membership().topology();
         Ring nextRing = topology.extraWriteRing();

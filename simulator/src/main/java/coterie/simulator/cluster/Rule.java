@@ -1,74 +1,93 @@
 package coterie.simulator.cluster;
 
-/** The properties that must hold in every run of the cluster simulation. */
+/**
+ * The properties that must hold in every run of the cluster simulation. The constant names appear
+ * in the output of {@code coterie simulate}.
+ */
 public enum Rule {
-    /** What was acknowledged or read is still there, or a client who had seen it superseded it. */
+    /**
+     * A write that was acknowledged or read survives, unless a client that had seen it superseded
+     * it.
+     */
     NO_WRITE_LOST,
-    /** A sibling is what a client wrote, under the one dot of that write. */
+    /** Every sibling is a value that a client wrote, and each write has only one dot. */
     NO_SIBLING_INVENTED,
-    /** No sibling stands beside a write whose client had superseded it. */
+    /** A value is never a sibling of a write that superseded it. */
     SUPERSEDED_IS_GONE,
-    /** What was superseded by a tombstone that has been collected never shows again. */
+    /** A deleted value never reappears after its tombstone is purged. */
     NOTHING_COMES_BACK,
     /**
-     * A read of R shows every write of W that was acknowledged before it began, where R+W is more
-     * than the larger N.
+     * A read reflects every write acknowledged before it began, if R + W exceeds the larger N of
+     * the two requests.
      */
     NO_STALE_READ,
-    /** A read shows all that an earlier one of a majority showed whose quorum its own meets. */
+    /**
+     * Reads are monotonic: a read reflects everything that an earlier majority read returned, if
+     * their quorums intersect.
+     */
     NO_READ_GOES_BACK,
-    /** A read that names a context shows all of it. */
+    /** The context of a response covers the context of its request. */
     CONTEXT_IS_HONOURED,
-    /** A context covers nothing that its holder has neither seen nor known superseded. */
+    /** A context covers only writes that its holder has seen or knows to be superseded. */
     NO_CONTEXT_OVERREACHES,
-    /** A dot is issued once, and claimed by nobody before. */
+    /** A dot is issued only once, and no context covers it before that. */
     DOTS_ARE_UNIQUE,
-    /** An answer names enough distinct primaries, or fallbacks for others of them if it may. */
+    /**
+     * The receipt of a response lists enough distinct primaries or, in a sloppy quorum, their
+     * fallbacks.
+     */
     EVIDENCE_COUNTS,
     /**
-     * Every replica that an acknowledgement names has the write and its N on its disk, and every
-     * fallback keeps them as a hint, or has brought them to a primary.
+     * Every primary in a write's receipt has the write and its N on disk. Every fallback stores
+     * them as a hint, or has delivered them to a primary.
      */
     ACKNOWLEDGED_IS_DURABLE,
     /**
-     * A hint goes only when its target holds it durably, or a comparison with the target is owed;
-     * and one that counted towards a W not before some primary holds it.
+     * A hint is removed only if its target stores it durably, or a repair with the target is
+     * pending. A hint that counted towards a write quorum is removed only after some primary stores
+     * it.
      */
     HINTS_END_WELL,
-    /** A write that surely was not applied never shows. */
+    /** A write that was reported as not applied never becomes visible. */
     NOTHING_DONE_IS_NOTHING,
-    /** A request is answered, once and in time. */
+    /** Every request gets exactly one response, within its timeout. */
     ANSWERED_ONCE,
     /**
-     * A listing is sorted, and shows keys that somebody wrote; after healing, exactly those that
-     * live.
+     * A listing is sorted, and contains only keys that were written. After healing, it contains
+     * exactly the live keys.
      */
     LISTING_IS_TRUE,
     /**
-     * Once all faults have ended, all replicas become equal and sure of themselves without being
-     * read, and nothing is owed any more; and then they serve.
+     * After all faults have ended, the replicas become equal and verified without client reads, no
+     * repair stays pending, and reads succeed.
      */
     REPLICAS_CONVERGE,
     /** Once the replicas are equal, rounds of anti-entropy find nothing to repair. */
     REPAIR_COMES_TO_REST,
-    /** What is owed for a hint that was given up is settled only when its target has caught up. */
+    /**
+     * The pending repair for a discarded hint is cleared only after the hint's target has caught
+     * up.
+     */
     OWED_IS_PAID,
-    /** Only a node that has lost data takes its directory for restored. */
+    /** Only a node that has lost data reports a rollback of its data directory. */
     NO_FALSE_ACCUSATION,
 
-    /** In a slot of the agreed log stands one entry, and it comes to the same at every node. */
+    /** Each slot of the metadata log has one entry, which produces the same state on every node. */
     ONE_DECISION,
-    /** Epochs follow each other by one, and no node goes back, or by what was never agreed on. */
+    /**
+     * Epochs increase by one, and no node returns to older metadata or uses metadata that was never
+     * decided.
+     */
     EPOCHS_FOLLOW,
-    /** Every partition has as many distinct replicas as may be asked for, at every epoch. */
+    /** In every epoch, every partition has as many distinct replicas as a request may require. */
     RINGS_ARE_WHOLE,
     /**
-     * A strict request is not answered by the rings of an epoch whose quorums need not meet those
-     * of the newest one.
+     * A strict request is served only under an epoch whose quorums intersect those of the latest
+     * epoch.
      */
     EPOCHS_MEET,
-    /** With a majority of the voters and a quiet network, a change of the ring ends in time. */
+    /** With a majority of the voters and a healthy network, a ring change finishes in time. */
     CHANGES_END,
-    /** No node finds a history that cannot be, or stops by an exception. */
+    /** No node detects contradictory replicas or crashes with an exception. */
     NO_NODE_BREAKS
 }

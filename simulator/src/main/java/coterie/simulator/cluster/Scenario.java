@@ -54,10 +54,10 @@ public record Scenario(
 
     static final long MILLIS = 1_000_000L;
 
-    /** Longer than any request of a run lives, delayed or doubled. */
+    /** Longer than any request can stay in flight, even if it is delayed or duplicated. */
     private static final long TOMBSTONE_MIN_AGE_MILLIS = 15_000;
 
-    /** So much less often something happens in a run that takes long. */
+    /** The factor by which the intervals between failures grow in a long run. */
     private static final long LONG_RUN_FAILURE_INTERVAL_FACTOR = 20;
 
     private static final int FIXED_PARTITIONS = 8;
@@ -79,7 +79,7 @@ public record Scenario(
             double stragglerRate,
             double disconnectRate) {
 
-        /** Nothing is lost, and little is late. */
+        /** No faults, and short delays. */
         public static final NetworkFaults NONE = new NetworkFaults(MILLIS / 2, 0, 0, 0, 0);
     }
 
@@ -100,7 +100,7 @@ public record Scenario(
             double crashRate,
             long maxDowntimeNanos) {
 
-        /** Nothing. */
+        /** No failures. */
         public static final NodeFailures NONE = new NodeFailures(0, 0, 0, 0, MILLIS);
     }
 
@@ -121,18 +121,18 @@ public record Scenario(
 
         static final RepairSettings ROUNDS_ON_DEMAND = new RepairSettings(false, 3_600_000, 20_000);
 
-        /** As of nodes that were told nothing. */
+        /** Default hint settings, with anti-entropy repair only on demand. */
         public static final RepairConfig DEFAULT =
                 new RepairConfig(HintSettings.DEFAULT, 1L << 20, ROUNDS_ON_DEMAND, 0);
 
-        /** Nobody stands in for anybody. */
+        /** Hinted handoff is disabled. */
         public static final RepairConfig WITHOUT_HINTS =
                 new RepairConfig(new HintSettings(false, 1), 1L << 20, ROUNDS_ON_DEMAND, 0);
     }
 
     /**
-     * The scenario of a seed, with so many nodes and shards, or as many as the seed decides where 0
-     * is given.
+     * Derives a scenario from a seed. If {@code nodes} or {@code shards} is 0, that number is also
+     * derived from the seed.
      */
     public static Scenario of(long seed, int nodes, int shards, PlantedFault fault) {
         SplittableRandom random = new SplittableRandom(seed);
@@ -144,7 +144,7 @@ public record Scenario(
             int nodeShards = List.of(1, 2, 4).get(random.nextInt(3));
             shardCounts.add(shards > 0 ? shards : uniformShards > 0 ? uniformShards : nodeShards);
         }
-        // Long enough for deletions to be forgotten, and for hints to grow old.
+        // A long run gives tombstones time to be purged, and hints time to expire.
         boolean isLongRun = random.nextInt(5) == 0;
         return new Scenario(
                 seed,
@@ -165,8 +165,8 @@ public record Scenario(
     }
 
     /**
-     * A scenario in which nodes are away all the time, and others keep for them what nobody else
-     * has: mistakes that need much bad luck elsewhere show here soon.
+     * A scenario in which nodes are often down, so that hints often hold the only copy of a write.
+     * It quickly exposes bugs that other scenarios rarely hit.
      */
     static Scenario withFrequentOutages(long seed, PlantedFault fault) {
         SplittableRandom random = new SplittableRandom(seed);
@@ -193,12 +193,12 @@ public record Scenario(
                 fault);
     }
 
-    /** The scenario of a seed in which the ring changes so often while clients work. */
+    /** A scenario with the given number of ring changes while clients send requests. */
     public static Scenario withRingChanges(long seed, int changes, PlantedFault fault) {
         return withRingChanges(seed, changes, fault, LogProtocol.PAXOS);
     }
 
-    /** The same over any protocol of the log. */
+    /** A scenario with ring changes, whose metadata log uses the given consensus protocol. */
     public static Scenario withRingChanges(
             long seed, int changes, PlantedFault fault, LogProtocol log) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x7E_11);
@@ -232,7 +232,10 @@ public record Scenario(
                 fault);
     }
 
-    /** A cluster of four nodes to which happens what a test has in mind, and nothing else. */
+    /**
+     * A four-node cluster whose only node failures and ring changes are those of a {@link
+     * RingChangeScript}.
+     */
     static Scenario forScript(long seed, int clients, int maxDriftPpm, PlantedFault fault) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x91_07);
         MembershipChurn defaults = MembershipChurn.ON_DEMAND;
@@ -263,7 +266,7 @@ public record Scenario(
                 fault);
     }
 
-    /** A cluster that nothing happens to but its clients. */
+    /** Returns a copy without network faults or node failures. */
     public Scenario withoutFailures() {
         return new Scenario(
                 seed,
@@ -284,14 +287,13 @@ public record Scenario(
     }
 
     /**
-     * A cluster whose every step is told in a transcript: no client is there by itself, nothing
-     * befalls it, and everything of a kind takes the same time.
+     * A scenario for transcript tests, with no random clients, no failures and constant latencies.
      */
     static Scenario forTranscript(int nodes, boolean hints) {
         return forTranscript(nodes, hints ? RepairConfig.DEFAULT : RepairConfig.WITHOUT_HINTS);
     }
 
-    /** The same, with nodes that were told how to keep and to repair. */
+    /** A scenario for transcript tests, with the given hint and repair settings. */
     static Scenario forTranscript(int nodes, RepairConfig repairConfig) {
         return new Scenario(
                 0,
@@ -363,7 +365,10 @@ public record Scenario(
         return random.nextBoolean() ? 0 : random.nextDouble() * maxRate;
     }
 
-    /** Of equal members in one zone, or as the random source has it. */
+    /**
+     * Creates a ring with random zones and weights or, if {@code random} is null, with equal
+     * members in one zone.
+     */
     private static Ring ring(int members, int partitions, @Nullable SplittableRandom random) {
         int zones = random == null || random.nextBoolean() ? 1 : random.nextInt(2, 4);
         int maxWeight = random == null || random.nextBoolean() ? 1 : 4;
@@ -388,12 +393,18 @@ public record Scenario(
                 .toList();
     }
 
-    /** The most idle entries that contexts keep: few in every other run, to see them forgotten. */
+    /**
+     * How many entries a context may keep for actors that wrote none of the current siblings. It is
+     * 1 for even seeds, to exercise pruning.
+     */
     int maxPrunableContextEntries() {
         return seed % 2 == 0 ? 1 : Purge.MAX_RETAINED_PRUNABLE_ENTRIES;
     }
 
-    /** Whether clients take long, so that deletions are forgotten and hints grow old meanwhile. */
+    /**
+     * Whether clients pause long enough for tombstones to be purged and hints to expire during the
+     * run.
+     */
     boolean isLongRun() {
         return thinkTimeNanos > 1_000 * MILLIS;
     }

@@ -26,8 +26,8 @@ final class SilentRecordLoss {
     }
 
     /**
-     * Has records lost, if some are held by several and are in the tables already. Whether machines
-     * are down then.
+     * For each key with several replicas, crashes one of them and removes its record, if that has
+     * been flushed. Returns whether any machine was crashed.
      */
     boolean loseRecords() {
         Set<NodeId> affectedNodes = new TreeSet<>();
@@ -51,7 +51,10 @@ final class SilentRecordLoss {
         return !affectedNodes.isEmpty();
     }
 
-    /** Whoever is none gets nothing back, so it must not have been the one who knew of the N. */
+    /**
+     * Repair restores records only to primaries, so a non-primary must not lose a record that may
+     * be the only one with the largest N.
+     */
     private boolean isHeldByPrimaries(Key key, List<Machine> holders) {
         RecordLookup.Found found = (RecordLookup.Found) holders.getFirst().durableRecord(key);
         List<NodeId> primaries = cluster.primaries(key, found.record().replicaCount());

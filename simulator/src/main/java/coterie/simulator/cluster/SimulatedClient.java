@@ -35,7 +35,7 @@ final class SimulatedClient {
     private int writeCount;
 
     /**
-     * @param requests how many it makes
+     * @param requests the minimum number of requests to send
      */
     SimulatedClient(SimulatedCluster cluster, SplittableRandom random, String name, int requests) {
         this.cluster = cluster;
@@ -81,7 +81,8 @@ final class SimulatedClient {
         } else {
             list(process, key, iteration);
         }
-        // A client whose process dies, or who has no timeout, goes on by itself.
+        // The client continues without a response if it has waited too long, or if the process
+        // dies.
         long maxWait =
                 random.nextDouble() < EARLY_GIVE_UP_RATE
                         ? 5 * Scenario.MILLIS
@@ -123,7 +124,7 @@ final class SimulatedClient {
                                 }));
     }
 
-    /** A few are large enough for reads to ask by digest. */
+    /** A few values are large enough to trigger digest reads. */
     private int valueBytes() {
         int draw = random.nextInt(50);
         return draw == 1 ? 8_200 : draw % 10 == 0 ? 600 : 24;
@@ -161,7 +162,7 @@ final class SimulatedClient {
                 new ClientRequest(
                         cluster,
                         process,
-                        name + " looks what " + member + " holds of " + key,
+                        name + " reads the replica on " + member + " of " + key,
                         timeout);
         process.node()
                 .ordinaryKeys()
@@ -211,7 +212,10 @@ final class SimulatedClient {
         }
     }
 
-    /** The last context, mostly, else an older one; null if this client has none. */
+    /**
+     * Usually returns the latest context, and sometimes an older one. Returns null if the client
+     * has none for the key.
+     */
     private @Nullable CausalContext pickContext(Key key) {
         List<CausalContext> recentContexts =
                 List.copyOf(contexts.getOrDefault(key, new ArrayDeque<>()));

@@ -108,12 +108,12 @@ final class SimulatedCluster {
         return addresses;
     }
 
-    /** Where a node is found, though nobody here looks for it there. */
+    /** A placeholder address. The simulated network routes by node id. */
     static MemberAddress address(NodeId node) {
         return new MemberAddress(new HostPort(node.value(), 1), null);
     }
 
-    /** Another machine, with empty disks, on which nothing runs yet. */
+    /** Adds a machine with empty disks, without starting it. */
     Machine addMachine(NodeId id, int shards, SplittableRandom random) {
         MembershipChurn churn = scenario.churn();
         ClockDrift clock =
@@ -132,45 +132,43 @@ final class SimulatedCluster {
         violations.require(
                 event != Event.REPLICAS_DIVERGED,
                 Rule.NO_NODE_BREAKS,
-                "two replicas tell different truths");
+                "two replicas have contradictory records");
         violations.require(
                 event != Event.DATA_DIRECTORY_ROLLED_BACK || machine(node).canAppearRolledBack(),
                 Rule.NO_FALSE_ACCUSATION,
-                node + " takes its data directory for restored");
+                node + " wrongly reports a rollback of its data directory");
     }
 
     void recordCoverage(CoverageEvent event) {
         coverageEvents.add(event);
     }
 
-    /** A client has its answer. */
     void recordResponse(boolean failure) {
         responseCount++;
         failureCount += failure ? 1 : 0;
     }
 
-    /** How many requests were answered. */
     int responseCount() {
         return responseCount;
     }
 
-    /** How many of them failed. */
+    /** The number of responses that were failures. */
     int failureCount() {
         return failureCount;
     }
 
-    /** The listener hears of every node that gives a write its dot, at that moment. */
+    /** The listener is called synchronously whenever a node issues a dot. */
     void addDotListener(Consumer<NodeId> listener) {
         dotListeners.add(listener);
     }
 
-    /** A node has given a write its dot, and stores this record. */
+    /** Called when a node has issued a dot for the write, and is storing the resulting record. */
     void onDotIssued(NodeId node, Key key, CoordinatedWrite write, StoredRecord record) {
         history(key).recordWrite(node, write, record, scheduler.now());
         dotListeners.forEach(listener -> listener.accept(node));
     }
 
-    /** The first n nodes of the key's preference list, or all that there are. */
+    /** The first n nodes of the key's preference list, or all of them if there are fewer. */
     List<NodeId> primaries(Key key, int n) {
         Ring ring = ring();
         return ring.preferenceList(ring.partitioner().of(key), Math.min(n, ring.members().size()))
@@ -180,32 +178,31 @@ final class SimulatedCluster {
     Machine machine(NodeId id) {
         Machine machine = machines.get(id);
         if (machine == null) {
-            throw new IllegalArgumentException("no machine " + id);
+            throw new IllegalArgumentException("unknown machine: " + id);
         }
         return machine;
     }
 
-    /** Those in use, in the order of their names. */
+    /** The machines that are not retired, sorted by id. */
     List<Machine> machines() {
         return machines.values().stream().filter(machine -> !machine.isRetired()).toList();
     }
 
-    /** The nodes on them. */
+    /** The ids of the machines that are not retired. */
     List<NodeId> nodes() {
         return machines().stream().map(Machine::id).toList();
     }
 
-    /** All for whom a hint may be kept: those that have gone out of use, too. */
     Set<NodeId> nodesIncludingRetired() {
         return Collections.unmodifiableSet(machines.keySet());
     }
 
-    /** The ring that reads go by, as far as the cluster has agreed. */
+    /** The ring that serves reads, according to the latest cluster metadata. */
     Ring ring() {
         return topology().readRing();
     }
 
-    /** How many members hold partitions, by each of the rings in force. */
+    /** The smallest number of members that own partitions in any active ring. */
     int minPartitionOwnerCount() {
         Topology topology = topology();
         int readRingOwners = topology.readRing().nonStandbyCount();
@@ -216,8 +213,8 @@ final class SimulatedCluster {
     }
 
     /**
-     * How many copies clients ask for at most: where members come and go not all that there are, so
-     * that not everybody holds everything.
+     * The largest N that clients request. It is capped if the ring can change, so that not every
+     * node stores every key.
      */
     int maxReplicaCount() {
         int owners = minPartitionOwnerCount();
@@ -226,12 +223,12 @@ final class SimulatedCluster {
                 : owners;
     }
 
-    /** The rings that requests go by, as far as the cluster has agreed. */
+    /** The active rings, according to the latest cluster metadata. */
     Topology topology() {
         return metadataChecker.latestMetadata().membership().topology();
     }
 
-    /** All that may hold the key by any ring in force. */
+    /** The nodes that are primaries of the key in any active ring. */
     Set<NodeId> primariesInAnyRing(Key key, int replicaCount) {
         Set<NodeId> currentPrimaries = new TreeSet<>();
         topology()
@@ -240,13 +237,15 @@ final class SimulatedCluster {
         return currentPrimaries;
     }
 
-    /** Whether the machine is to hold the key's records of so many copies by each ring in force. */
     boolean isPrimaryInAllRings(Machine machine, Key key, int replicaCount) {
         return topology().writePreferenceLists(partitioner().of(key), replicaCount).stream()
                 .allMatch(list -> list.isPrimary(machine.id()));
     }
 
-    /** Whether most voters can vote, if there are any, whatever becomes of this one. */
+    /**
+     * Whether a majority of the voters can vote without this machine. Always true if there is no
+     * metadata log.
+     */
     boolean hasMajorityWithout(Machine victim) {
         return hasMajorityWithout(List.of(victim));
     }
@@ -264,7 +263,10 @@ final class SimulatedCluster {
         return 2 * remainingVoters > voters.size();
     }
 
-    /** Whether the node holds the key no more by any ring, and somebody who does has the write. */
+    /**
+     * Whether the node is no longer a primary of the key in any ring, and a current primary has the
+     * write.
+     */
     boolean isHandedOver(Key key, NodeId node, Dot dot, int replicaCount) {
         Set<NodeId> currentPrimaries = primariesInAnyRing(key, replicaCount);
         return !currentPrimaries.contains(node)
@@ -277,12 +279,10 @@ final class SimulatedCluster {
         return scenario.ring().partitioner();
     }
 
-    /** Who lets machines in. */
     JoinSimulator joinSimulator() {
         return joinSimulator;
     }
 
-    /** What the cluster agrees on. */
     MetadataLogChecker metadataChecker() {
         return metadataChecker;
     }
@@ -299,7 +299,10 @@ final class SimulatedCluster {
         return running;
     }
 
-    /** Those of them that clients may turn to: all but such as were given up. */
+    /**
+     * The running processes that clients may contact, which excludes those of machines that were
+     * declared dead.
+     */
     List<SimulatedProcess> servingProcesses() {
         return processes().stream().filter(process -> !process.machine().isDeclaredDead()).toList();
     }
@@ -307,7 +310,7 @@ final class SimulatedCluster {
     KeyHistory history(Key key) {
         KeyHistory history = histories.get(key);
         if (history == null) {
-            throw new IllegalArgumentException("no client has business with " + key);
+            throw new IllegalArgumentException("key is not part of the scenario: " + key);
         }
         return history;
     }
@@ -315,7 +318,7 @@ final class SimulatedCluster {
     KeyGuarantees guarantees(Key key) {
         KeyGuarantees keyGuarantees = guarantees.get(key);
         if (keyGuarantees == null) {
-            throw new IllegalArgumentException("no client has business with " + key);
+            throw new IllegalArgumentException("key is not part of the scenario: " + key);
         }
         return keyGuarantees;
     }
@@ -354,7 +357,7 @@ final class SimulatedCluster {
         disconnectRate = faults.disconnectRate();
     }
 
-    /** Draws whether a connection breaks after its next message. */
+    /** Decides at random whether a connection breaks after its next message. */
     boolean shouldBreakConnection() {
         return network.random().nextDouble() < disconnectRate;
     }
@@ -363,24 +366,23 @@ final class SimulatedCluster {
         return network;
     }
 
-    /** Whether the ring still has to change. */
     boolean hasPendingRingChanges() {
         return ringChangesPending.getAsBoolean();
     }
 
-    /** Whether clients go on, however many requests they have made. */
+    /** Whether clients must continue beyond their planned number of requests. */
     boolean needsClientLoad() {
         return !healing && (hasPendingRingChanges() || scriptPending.getAsBoolean());
     }
 
-    /** All trouble is over, and so is all work. */
+    /** Ends the network faults and the extra client load. */
     void beginHealing() {
         healing = true;
         network.heal();
         setNetworkFaults(Scenario.NetworkFaults.NONE);
     }
 
-    /** All nodes take part in strong keys from now on. */
+    /** Makes all current and future processes serve strong keys. */
     void enableStrongKeys() {
         hasStrongKeys = true;
         processes().forEach(SimulatedProcess::registerDisk);
@@ -398,7 +400,7 @@ final class SimulatedCluster {
         ringChangesPending = condition;
     }
 
-    /** As long as that is so, something is still to happen that a test has in mind. */
+    /** Sets the condition that is true while a test script has pending tasks. */
     void setScriptPending(BooleanSupplier condition) {
         scriptPending = condition;
     }

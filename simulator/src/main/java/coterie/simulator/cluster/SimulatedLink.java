@@ -131,7 +131,10 @@ final class SimulatedLink {
         }
     }
 
-    /** The process at the other end has died, and its machine says so, if it can be heard. */
+    /**
+     * The peer's machine resets the connection of its dead process, unless a network partition
+     * blocks the reset.
+     */
     void onPeerDeath(SimulatedProcess deadProcess) {
         if (state == State.CONNECTED
                 && connectedProcess == deadProcess
@@ -147,7 +150,7 @@ final class SimulatedLink {
         }
     }
 
-    /** The peer has shown that it is there. */
+    /** Called when the retry delay ends, or when the peer has connected to this process. */
     void reconnectIfWaiting() {
         if (state == State.WAITING) {
             if (owner.acceptsPeer(peer)) {
@@ -158,7 +161,7 @@ final class SimulatedLink {
         }
     }
 
-    /** The connection breaks. */
+    /** Breaks the connection, drops the queued packets, and schedules a retry. */
     void disconnect() {
         if (state == State.WAITING) {
             return;

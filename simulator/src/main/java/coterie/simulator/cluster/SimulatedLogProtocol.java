@@ -50,7 +50,7 @@ final class SimulatedLogProtocol implements ConsensusProtocol {
                         environment.nanos());
     }
 
-    /** Where a machine keeps its part from now on, which begins with this snapshot. */
+    /** Creates the disk for a machine's metadata log, initialised with the snapshot. */
     StateDisk createDisk(Snapshot snapshot, RandomGenerator random) {
         return new StateDisk(encode(PaxosLog.initialState(snapshot, random)));
     }
@@ -71,7 +71,7 @@ final class SimulatedLogProtocol implements ConsensusProtocol {
                             ? DurableStateCodec.decode(state)
                             : savedStates.get(ByteBuffer.wrap(state).getInt()));
         } catch (MalformedException malformed) {
-            throw new IllegalStateException("a node saves what cannot be read", malformed);
+            throw new IllegalStateException("the saved log state cannot be decoded", malformed);
         }
     }
 

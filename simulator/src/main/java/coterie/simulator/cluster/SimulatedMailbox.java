@@ -28,7 +28,7 @@ final class SimulatedMailbox implements Mailbox {
         return process.self();
     }
 
-    /** Does nothing for so long, as under a long garbage collection. */
+    /** Delays newly posted tasks by the given time, as a long garbage collection pause would. */
     void stall(long nanos) {
         busyUntilNanos = Math.max(busyUntilNanos, scheduler.now()) + nanos;
         stalledUntilNanos = busyUntilNanos;

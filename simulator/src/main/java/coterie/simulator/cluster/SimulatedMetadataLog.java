@@ -25,8 +25,8 @@ final class SimulatedMetadataLog implements MetadataLogListener {
     private ClusterMetadata state;
 
     /**
-     * @param disk where the machine keeps its part, and the store puts it
-     * @param environment of the process's first shard
+     * @param disk holds the machine's log state, which the store writes
+     * @param environment the environment of the process's first shard
      */
     SimulatedMetadataLog(
             SimulatedCluster cluster,
@@ -61,17 +61,17 @@ final class SimulatedMetadataLog implements MetadataLogListener {
         return metadataLog;
     }
 
-    /** Has the cluster agree on which disk the machine has. */
+    /** Registers the machine's disk id in the cluster metadata. */
     DiskRegistration registration() {
         return registration;
     }
 
-    /** What the process knows to be agreed on. */
+    /** The latest cluster metadata that this process knows. */
     ClusterMetadata state() {
         return state;
     }
 
-    /** Whether connections with that node are opened and let in. */
+    /** Whether connections to and from the node are allowed. */
     boolean acceptsPeer(NodeId node) {
         return state.addresses().containsKey(node);
     }
@@ -99,7 +99,7 @@ final class SimulatedMetadataLog implements MetadataLogListener {
         removedPeers.removeAll(metadata.addresses().keySet());
         removedPeers.forEach(process::disconnectFrom);
         if (isFormerMember(process.self())) {
-            process.retireAsFormerMember("it reads in the log that it is a member no more");
+            process.retireAsFormerMember("the metadata log lists it as a former member");
         }
     }
 
@@ -111,6 +111,8 @@ final class SimulatedMetadataLog implements MetadataLogListener {
     @Override
     public void onUndecodable(String reason) {
         cluster.violations()
-                .report(Rule.NO_NODE_BREAKS, process.self() + " understands not: " + reason);
+                .report(
+                        Rule.NO_NODE_BREAKS,
+                        process.self() + " cannot decode the metadata log: " + reason);
     }
 }

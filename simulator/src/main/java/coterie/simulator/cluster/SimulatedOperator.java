@@ -21,16 +21,16 @@ final class SimulatedOperator {
     private static final long POLL_NANOS = 250 * Scenario.MILLIS;
     private static final long TIMEOUT_NANOS = 4_000 * Scenario.MILLIS;
 
-    /** A change that nobody has to wait for is given up after so many attempts. */
+    /** The operator gives up after this many attempts, unless the change removes a dead machine. */
     private static final int MAX_ATTEMPTS = 12;
 
-    /** Of so many looks at a change in progress one leads to a cancellation. */
+    /** One in this many polls of a change in progress cancels it. */
     private static final int CANCEL_ONE_IN = 80;
 
-    /** And one to another wish, which must not be granted. */
+    /** One in this many polls requests a concurrent change, which must be rejected. */
     private static final int CONCURRENT_CHANGE_ONE_IN = 20;
 
-    /** And one to other properties of a bucket, which may be had at any time. */
+    /** One in this many polls changes a bucket's properties, which is allowed at any time. */
     private static final int BUCKET_CHANGE_ONE_IN = 10;
 
     private final SimulatedCluster cluster;
@@ -74,13 +74,13 @@ final class SimulatedOperator {
         scheduleNextChange();
     }
 
-    /** Begins no change any more; one that must be is brought to its end. */
+    /** Starts no further changes. The removal of a dead machine is still completed. */
     void stop() {
         stopped = true;
         remainingChanges = 0;
     }
 
-    /** Whether no change is wanted any more, and none in progress. */
+    /** Whether no change is planned or in progress. */
     boolean isDone() {
         return remainingChanges == 0 && currentAttempt == null && isRingStable();
     }
@@ -89,7 +89,7 @@ final class SimulatedOperator {
         return membership().pendingChange() == null;
     }
 
-    /** Wants this now, in place of whatever it would have wanted next. */
+    /** Requests this change now, replacing the current attempt. */
     void request(PlannedChange planned) {
         currentAttempt = new ChangeAttempt(planned);
         poll();
@@ -152,8 +152,8 @@ final class SimulatedOperator {
     }
 
     /**
-     * Another change was begun a moment before, which waits for the dead one to make replicas: it
-     * can never end but by being cancelled.
+     * Whether another ring change blocks the removal of a dead machine. That change waits for
+     * transfers from the dead machine, so it must be cancelled.
      */
     private static boolean blocksRemoval(PendingRingChange inProgress, ChangeAttempt attempt) {
         return attempt.planned.removesDeadMachine()
@@ -192,7 +192,9 @@ final class SimulatedOperator {
         }
     }
 
-    /** A wish whose outcome nobody told was granted after all: its newcomer is waited for. */
+    /**
+     * Starts the new machine of a change that was accepted after the operator had given up on it.
+     */
     private void startLateJoiner(Membership membership) {
         PendingRingChange change = membership.pendingChange();
         if (change != null) {
@@ -206,7 +208,7 @@ final class SimulatedOperator {
         }
     }
 
-    /** The newcomer is told, once whom it asked knows it for a member, and starts. */
+    /** Starts the new machine as soon as a running node knows it as a member. */
     private void tryJoinNewMachine(ChangeAttempt attempt) {
         Machine newMachine = attempt.planned.newMachine();
         if (newMachine != null && newMachine.metadataLogDisk() == null) {
@@ -228,21 +230,24 @@ final class SimulatedOperator {
                 });
     }
 
-    /** Through any member that runs; whether it dies or answers, the listener hears of it. */
+    /**
+     * Proposes the command through a random running member. The listener is called once, even if
+     * that member dies.
+     */
     private void propose(Command command, Consumer<ProposalResult> listener) {
         List<SimulatedProcess> running = cluster.servingProcesses();
         if (running.isEmpty()) {
-            listener.accept(new ProposalResult.NotCommitted("nobody runs"));
+            listener.accept(new ProposalResult.NotCommitted("no node is running"));
             return;
         }
         SimulatedProcess process = running.get(random.nextInt(running.size()));
-        cluster.scheduler().trace("the operator asks " + process.self(), command.toString());
+        cluster.scheduler().trace("operator request to " + process.self(), command.toString());
         boolean[] completed = {false};
         Consumer<ProposalResult> completeOnce =
                 result -> {
                     if (!completed[0]) {
                         completed[0] = true;
-                        cluster.scheduler().trace("the operator hears", result.toString());
+                        cluster.scheduler().trace("response to operator", result.toString());
                         listener.accept(result);
                     }
                 };
@@ -250,7 +255,7 @@ final class SimulatedOperator {
         process.node().propose(command, TIMEOUT_NANOS, completeOnce);
     }
 
-    /** While a change is in progress. */
+    /** Sometimes proposes another command while a change is in progress. */
     private void maybeProposeConcurrentCommand() {
         if (stopped || cluster.scenario().churn().ringChangeCount() == 0) {
             return;

@@ -100,7 +100,10 @@ final class SimulatedProcess {
                         firstShard.environment());
     }
 
-    /** In a quarter of the runs with random ring changes, each start configures another lease. */
+    /**
+     * In a quarter of the runs with random ring changes, the lease duration varies from one start
+     * to the next.
+     */
     private long leaseNanos() {
         Scenario scenario = cluster.scenario();
         long defaultNanos = scenario.churn().leaseNanos();
@@ -120,12 +123,12 @@ final class SimulatedProcess {
                 random.nextLong(),
                 machine.storedRunHistory(),
                 machine.fileIdentity(),
-                newStateStore(machine.runHistoryDisk(), random, "its lives"));
+                newStateStore(machine.runHistoryDisk(), random, "its run history"));
     }
 
     void start() {
         if (isFormerMember(self())) {
-            retireAsFormerMember("it finds on its disk that it is a member no more");
+            retireAsFormerMember("its stored metadata lists it as a former member");
         } else {
             if (cluster.hasStrongKeys()) {
                 registerDisk();
@@ -134,7 +137,10 @@ final class SimulatedProcess {
         }
     }
 
-    /** Takes part in strong keys, as soon as the cluster knows of the machine's disk. */
+    /**
+     * Registers the machine's disk in the cluster metadata, after which the node serves strong
+     * keys.
+     */
     void registerDisk() {
         SimulatedMetadataLog simulatedLog = metadataLog;
         if (simulatedLog != null) {
@@ -157,10 +163,10 @@ final class SimulatedProcess {
     }
 
     /**
-     * Runs a task of this process, while it lives. What it throws is the end of it, and a
+     * Runs a task if this process is alive. An exception crashes the process, and is recorded as a
      * violation.
      */
-    // An error is caught as well: assertions are on.
+    // AssertionError is caught too, because assertions are enabled.
     @SuppressWarnings("CatchingUnchecked")
     void runIfAlive(Runnable task) {
         if (!alive) {
@@ -210,7 +216,7 @@ final class SimulatedProcess {
             cluster.scheduler()
                     .after(
                             LOOPBACK_DELAY_NANOS,
-                            self() + " itself",
+                            self() + " loopback",
                             () -> receive(target, packet, false));
         } else {
             link(target).send(packet);
@@ -241,7 +247,7 @@ final class SimulatedProcess {
         return new Packet(message.getClass().getSimpleName(), Frames.encode(message), null);
     }
 
-    /** A message has come. */
+    /** Decodes a packet from the network, and delivers its message. */
     void receive(NodeId from, Packet packet, boolean isDuplicate) {
         if (!alive) {
             return;
@@ -263,10 +269,12 @@ final class SimulatedProcess {
             return;
         }
         cluster.violations()
-                .report(Rule.NO_NODE_BREAKS, self() + " does not know " + packet.name());
+                .report(
+                        Rule.NO_NODE_BREAKS,
+                        self() + " received an unknown message type: " + packet.name());
     }
 
-    /** Gives the node a message. */
+    /** Passes a message directly to the node. */
     void deliver(NodeId from, Message message) {
         runIfAlive(() -> node.peerListener().onMessage(from, message));
     }
@@ -278,13 +286,14 @@ final class SimulatedProcess {
         }
     }
 
-    /** Ends this process, and whatever it was about. */
+    /** Kills this process, and discards its work in progress. */
     void die() {
         alive = false;
         shards.forEach(SimulatedShard::crash);
         pendingRequests.clear();
         deathListeners.forEach(listener ->
-                cluster.scheduler().after(LOOPBACK_DELAY_NANOS, self() + " is mourned", listener));
+                cluster.scheduler()
+                        .after(LOOPBACK_DELAY_NANOS, self() + " death notification", listener));
         for (SimulatedProcess other : cluster.processes()) {
             other.link(self()).onPeerDeath(this);
         }
@@ -294,17 +303,17 @@ final class SimulatedProcess {
         return metadataLog;
     }
 
-    /** Whether it has connections with that node, as far as members are concerned. */
+    /** Whether this process's cluster metadata allows connections with the node. */
     boolean acceptsPeer(NodeId other) {
         return metadataLog == null || metadataLog.acceptsPeer(other);
     }
 
-    /** Whether it knows that the node was a member and is none any more. */
+    /** Whether this process knows that the node has left the cluster. */
     boolean isFormerMember(NodeId other) {
         return metadataLog != null && metadataLog.isFormerMember(other);
     }
 
-    /** The node is no member any more: all connections with it are closed permanently. */
+    /** Permanently closes the connections to and from a former member. */
     void disconnectFrom(NodeId formerMember) {
         runIfAlive(() -> node.peerListener().onDisconnected(formerMember));
         link(formerMember).disconnect();
@@ -314,14 +323,13 @@ final class SimulatedProcess {
         }
     }
 
-    /** A peer has said that this node is a member no more. */
     void onRejectedAsFormerMember(NodeId peer) {
         runIfAlive(
                 () -> node.peerListener().onRejectedAsFormerMember(peer, self() + " was a member"));
-        retireAsFormerMember(peer + " says that it is a member no more");
+        retireAsFormerMember(peer + " rejected it as a former member");
     }
 
-    /** It has no business in the cluster any more, and ends. */
+    /** Retires the machine, because its node is no longer a member. */
     void retireAsFormerMember(String reason) {
         cluster.scheduler().trace(self() + " leaves", reason);
         cluster.scheduler()
@@ -340,14 +348,14 @@ final class SimulatedProcess {
         deathListeners.add(task);
     }
 
-    /** Does nothing for so long in one of its shards. */
+    /** Pauses one shard for the given time. */
     void stall(int shard, long nanos) {
         mailboxes.get(shard % mailboxes.size()).stall(nanos);
     }
 
-    /** Makes no sense in exchanges for so long. */
+    /** Sends invalid anti-entropy messages for the given time. */
     void fuzzRepairMessages(long nanos) {
-        cluster.scheduler().trace("babble", self() + " " + nanos);
+        cluster.scheduler().trace("fuzz repair messages", self() + " " + nanos);
         fuzzUntilNanos = cluster.scheduler().now() + nanos;
     }
 
@@ -388,12 +396,12 @@ final class SimulatedProcess {
         return shards;
     }
 
-    /** What clients have asked of this process and not heard of. */
+    /** The client requests to which this process has not responded yet. */
     Set<ClientRequest> pendingRequests() {
         return pendingRequests;
     }
 
-    /** The machine sleeps for so long, and whatever was due happens when it wakes. */
+    /** Suspends the machine for the given time. Tasks that become due run when it resumes. */
     void suspend(long nanos) {
         for (SimulatedMailbox mailbox : mailboxes) {
             mailbox.stall(nanos);
@@ -403,7 +411,7 @@ final class SimulatedProcess {
         }
     }
 
-    /** By this process's monotonic clock, which began anywhere. */
+    /** Reads this process's monotonic clock, whose origin is arbitrary. */
     long clockNanos() {
         return clockOriginNanos + machine.clock().toLocalNanos(cluster.scheduler().now());
     }

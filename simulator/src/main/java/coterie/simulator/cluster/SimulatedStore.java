@@ -14,7 +14,7 @@ final class SimulatedStore implements StateStore {
     private final String description;
 
     /**
-     * @param description it saves, for the trace
+     * @param description names the saved state in the trace
      */
     SimulatedStore(
             SimulatedCluster cluster,

@@ -19,16 +19,24 @@ import java.util.function.Consumer;
  */
 public final class Simulation {
 
-    /** After which a run counts as one that never comes to rest, if its ring does not change. */
+    /**
+     * A run without ring changes that exceeds this number of events is considered not to terminate.
+     */
     private static final long MAX_EVENTS = 3_000_000;
 
-    /** So many more for each change of the ring: twice what some take. */
+    /**
+     * The extra events allowed for each ring change: about twice the number that an expensive
+     * change needs.
+     */
     private static final long MAX_EVENTS_PER_CHANGE = 120_000;
 
-    /** A node is ready after so long at the most, though it be unsure of what it knows. */
+    /** After this time a node is ready, even if it is still unverified. */
     private static final long READY_TIMEOUT_NANOS = 5_000 * Scenario.MILLIS;
 
-    /** In all the trouble changes may not come to their end; so long is each waited for. */
+    /**
+     * How long to wait for each ring change before healing, since failures may keep it from
+     * finishing.
+     */
     private static final long CHANGE_TIMEOUT_NANOS = 30_000 * Scenario.MILLIS;
 
     private static final long STEP_NANOS = 100 * Scenario.MILLIS;
@@ -83,12 +91,10 @@ public final class Simulation {
             Set<CoverageEvent> coverageEvents,
             Membership membership) {
 
-        /** Whether the run broke this rule. */
         public boolean violated(Rule rule) {
             return violations.stream().anyMatch(violation -> violation.rule() == rule);
         }
 
-        /** How many rules the run broke. */
         public long violatedRuleCount() {
             return violations.stream().map(Violation::rule).distinct().count();
         }
@@ -99,18 +105,21 @@ public final class Simulation {
         return run(scenario, (_, _, _) -> {});
     }
 
-    /** Runs the scenario and tells of everything that happens. */
+    /** Runs the scenario, and reports every event to the listener. */
     public static Result run(Scenario scenario, TraceListener listener) {
         return new Simulation(scenario, listener).run(_ -> {}, true);
     }
 
-    /** Runs the scenario, in which happens what the plot has its director do. */
+    /** Runs the scenario with scripted ring changes and failures. */
     static Result run(
             Scenario scenario, TraceListener listener, Consumer<RingChangeScript> scriptSetup) {
         return new Simulation(scenario, listener).run(scriptSetup, true);
     }
 
-    /** The same until the trouble ends, for a plot that judges the healing by itself. */
+    /**
+     * Runs a scripted scenario only until healing begins, for tests that check the recovery
+     * themselves.
+     */
     static Result runUntilHealing(
             Scenario scenario, TraceListener listener, Consumer<RingChangeScript> scriptSetup) {
         return new Simulation(scenario, listener).run(scriptSetup, false);
@@ -165,7 +174,7 @@ public final class Simulation {
             while (scheduler.step(stepEndNanos)) {
                 if (trace.eventCount() > maxEvents) {
                     cluster.violations()
-                            .report(Rule.ANSWERED_ONCE, "the run does not come to rest");
+                            .report(Rule.ANSWERED_ONCE, "the run exceeded its event limit");
                     return;
                 }
             }

@@ -19,27 +19,26 @@ final class StateDisk {
         this.savedState = initialState;
     }
 
-    /** What it holds. */
+    /** Returns the last durable state. */
     byte[] read() {
         return savedState;
     }
 
-    /** A save has begun. */
     void beginSave(byte[] state) {
         pendingState = state;
     }
 
-    /** It has ended, and is durable. */
+    /** Makes the save in progress durable. */
     void completeSave() {
         byte[] state = pendingState;
         if (state == null) {
-            throw new IllegalStateException("no save is under way");
+            throw new IllegalStateException("no save is in progress");
         }
         savedState = state;
         pendingState = null;
     }
 
-    /** The process has died, perhaps in the middle of a save. */
+    /** Simulates a crash, in which a save in progress is either completed or lost. */
     void crash(SplittableRandom random) {
         byte[] state = pendingState;
         if (state != null && random.nextBoolean()) {

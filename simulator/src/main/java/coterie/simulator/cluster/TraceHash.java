@@ -16,7 +16,6 @@ final class TraceHash {
         this.listener = listener;
     }
 
-    /** Something has happened, at this time. */
     void record(long nanos, String event, String details) {
         mix(nanos);
         mix(event.hashCode());
@@ -25,7 +24,7 @@ final class TraceHash {
         listener.onEvent(nanos, event, details);
     }
 
-    /** Something has happened with these bytes. */
+    /** Records an event with a binary payload. */
     void record(long nanos, String event, byte[] bytes) {
         long sum = bytes.length;
         for (byte b : bytes) {
@@ -35,7 +34,8 @@ final class TraceHash {
         record(nanos, event, bytes.length + " bytes");
     }
 
-    // The finalizer of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014) spreads each bit over all.
+    // Uses the finalizer of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014), so that each input bit
+    // affects all output bits.
     private void mix(long value) {
         long z = hash * 31 + value + GOLDEN_RATIO;
         z = (z ^ (z >>> 30)) * 0xBF58_476D_1CE4_E5B9L;
@@ -47,7 +47,6 @@ final class TraceHash {
         return hash;
     }
 
-    /** How many things have happened. */
     long eventCount() {
         return eventCount;
     }

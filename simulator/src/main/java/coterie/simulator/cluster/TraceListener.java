@@ -5,11 +5,11 @@ package coterie.simulator.cluster;
 public interface TraceListener {
 
     /**
-     * Something happens.
+     * Receives one event.
      *
-     * @param nanos when, since the run began
-     * @param event in a word or two
-     * @param details with what, empty where there is nothing to say
+     * @param nanos the time since the run began
+     * @param event a short name
+     * @param details further information, possibly empty
      */
     void onEvent(long nanos, String event, String details);
 }

@@ -12,7 +12,7 @@ final class TracedScheduler {
         this.trace = trace;
     }
 
-    /** Plans a task. */
+    /** Schedules a task. */
     void after(long delayNanos, String name, Runnable task) {
         time.schedule(
                 delayNanos,
@@ -23,8 +23,8 @@ final class TracedScheduler {
     }
 
     /**
-     * Lets the next thing happen, unless there is none up to then; false then, with the clock moved
-     * to that time.
+     * Runs the next task that is due by the given time. If there is none, advances the clock to
+     * that time and returns false.
      */
     boolean step(long untilNanos) {
         return time.step(untilNanos);
@@ -39,7 +39,7 @@ final class TracedScheduler {
         return time;
     }
 
-    /** Records something that happens now. */
+    /** Adds an event to the trace, at the current time. */
     void trace(String name, String details) {
         trace.record(now(), name, details);
     }

@@ -6,8 +6,8 @@ import java.util.Locale;
  * A violation of a {@link Rule} in a run.
  *
  * @param rule the violated rule
- * @param atNanos when, in nanoseconds since the run began
- * @param description a description, with the offending values
+ * @param atNanos the time since the run began
+ * @param description what went wrong, with the offending values
  */
 public record Violation(Rule rule, long atNanos, String description) {
 

@@ -6,7 +6,7 @@ import java.util.List;
 /** Collects the rule violations of a run. */
 final class Violations {
 
-    /** Enough to see what is wrong; what comes later mostly follows from the first. */
+    /** Enough for a diagnosis, since later violations mostly follow from the first. */
     private static final int MAX_KEPT = 40;
 
     private final TracedScheduler scheduler;
@@ -17,7 +17,7 @@ final class Violations {
     }
 
     void report(Rule rule, String description) {
-        scheduler.trace("broken " + rule, description);
+        scheduler.trace("violation of " + rule, description);
         boolean isFirstForRule =
                 violations.stream().noneMatch(violation -> violation.rule() == rule);
         if (isFirstForRule || violations.size() < MAX_KEPT) {

@@ -38,7 +38,9 @@ final class ClassicCommit {
         this.hasThreePhases = hasThreePhases;
     }
 
-    /** How the nodes stand in the end; a dead one counts if it had decided. */
+    /**
+     * Returns the final outcome on each node. A crashed node is included only if it had committed.
+     */
     List<ParticipantOutcome> run() {
         CommitDemo.NODES.forEach(node -> stages.put(node, Stage.IDLE));
         beginPhase(Stage.PREPARED, "locks its key, and asks the others to prepare");

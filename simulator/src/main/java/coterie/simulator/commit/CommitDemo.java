@@ -16,7 +16,8 @@ public final class CommitDemo {
     static final List<String> NODES = List.of("n1", "n2", "n3");
 
     /**
-     * Stands for the moment at which the last vote is in, where the three protocols differ most.
+     * Injects the failure when the last vote has arrived, which is where the three protocols differ
+     * most.
      */
     private static final int AFTER_LAST_VOTE = -1;
 
@@ -50,14 +51,14 @@ public final class CommitDemo {
         }
     }
 
-    /** The final state of one part of the transaction. */
+    /** The outcome of the transaction at one participant. */
     enum ParticipantOutcome {
         COMMITTED,
         ABORTED,
         BLOCKED
     }
 
-    /** The result of checking all parts against the rule. */
+    /** The result of checking all participants' outcomes against the rule. */
     enum Verdict {
         ALL("kept, all committed"),
         NOTHING("kept, all aborted"),
@@ -89,14 +90,15 @@ public final class CommitDemo {
     private boolean failureInjected;
 
     /**
-     * @param failAfterLines after how many lines the trouble begins
+     * @param failAfterLines the number of transcript lines after which the failure is injected, or
+     *     {@link #AFTER_LAST_VOTE}
      */
     CommitDemo(CoordinatorFailure failure, int failAfterLines) {
         this.failure = failure;
         this.failAfterLines = failAfterLines;
     }
 
-    /** The lines of a run whose trouble begins right after the votes. */
+    /** Returns the transcript of a run whose failure happens right after the last vote. */
     public static List<String> transcript(Protocol protocol, CoordinatorFailure failure) {
         CommitDemo demo = new CommitDemo(failure, AFTER_LAST_VOTE);
         Verdict verdict = demo.run(protocol);
@@ -104,7 +106,7 @@ public final class CommitDemo {
         return demo.lines;
     }
 
-    /** The same for a chart. */
+    /** Returns the steps of the same run as {@link #transcript}, for a sequence diagram. */
     public static ProtocolTrace trace(Protocol protocol, CoordinatorFailure failure) {
         CommitDemo demo = new CommitDemo(failure, AFTER_LAST_VOTE);
         Verdict verdict = demo.run(protocol);
@@ -140,7 +142,7 @@ public final class CommitDemo {
         }
     }
 
-    /** Charts show it; the transcript tells only what comes of it. */
+    /** Messages appear only in diagrams. The transcript shows their effects. */
     void recordMessage(String from, String to, String text) {
         steps.add(new ProtocolTrace.Step("", from, to, !canReach(from, to), text));
     }

@@ -33,8 +33,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs Coterie's own commit protocol on three whole nodes. The transcript is derived from the
- * states that they propose to each other.
+ * Runs Coterie's own commit protocol on three real nodes. The transcript describes the register
+ * states in their Paxos Accept messages.
  */
 final class ReplicatedCommit {
 
@@ -51,7 +51,11 @@ final class ReplicatedCommit {
         this.demo = demo;
     }
 
-    /** How the keys stand for a client of n2 that needs them next; and what n1 has told its own. */
+    /**
+     * Returns the outcome of each key, as read through n2 afterwards. The list also contains
+     * COMMITTED if n1 reported a commit to its client, and BLOCKED if a later transaction on the
+     * same keys failed.
+     */
     List<ParticipantOutcome> run() {
         for (String node : CommitDemo.NODES) {
             cluster.node(node)
@@ -159,7 +163,7 @@ final class ReplicatedCommit {
         return true;
     }
 
-    /** Null for what is not about the first transaction. */
+    /** Returns null if the state does not concern the first transaction. */
     private @Nullable String describe(Key key, RegisterState state) {
         Content content = state.content();
         if (key.equals(Transactions.recordKeyOf(TRANSACTION_ID)) && content != null) {

@@ -45,7 +45,7 @@ final class BasicPaxos {
         this.fault = fault;
     }
 
-    /** A further proposer begins. */
+    /** Starts another proposer. */
     void propose(String value) {
         Proposer proposer = new Proposer("p" + (proposers.size() + 1), value);
         proposers.add(proposer);
@@ -53,7 +53,7 @@ final class BasicPaxos {
         proposer.prepare(1);
     }
 
-    /** Never more than one. */
+    /** Contains at most one value, unless safety has been violated. */
     Set<String> learnedValues() {
         return learnedValues;
     }
@@ -102,8 +102,8 @@ final class BasicPaxos {
         }
 
         /**
-         * The value of the highest vote may have been chosen, so it takes the place of the
-         * proposer's own.
+         * The value of the highest vote may have been chosen, so it replaces the proposer's own
+         * value.
          */
         void onPromise(String acceptor, Ballot attemptBallot, @Nullable Vote vote) {
             if (!attemptBallot.equals(ballot) || !promisedBy.add(acceptor)) {
@@ -185,7 +185,10 @@ final class BasicPaxos {
         }
     }
 
-    /** A majority must have accepted in one ballot; the same value in several proves nothing. */
+    /**
+     * A value is chosen only if a majority accepts it in the same ballot. Votes from different
+     * ballots do not add up.
+     */
     private void learn(String acceptor, Vote vote) {
         Set<String> voters = votes.computeIfAbsent(vote.ballot(), _ -> new TreeSet<>());
         if (voters.add(acceptor) && voters.size() == MAJORITY) {

@@ -63,7 +63,8 @@ final class ConsensusChecker implements ConsensusObserver {
         violations.add(clock.getAsLong() / 1_000_000 + " ms: " + rule + ": " + description);
     }
 
-    // The finalizer of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014) spreads each bit over all.
+    // Uses the finalizer of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014), so that each input bit
+    // affects all output bits.
     private void mix(long value) {
         long z = hash * 31 + value + clock.getAsLong();
         z = (z ^ (z >>> 30)) * 0xBF58_476D_1CE4_E5B9L;
@@ -94,7 +95,7 @@ final class ConsensusChecker implements ConsensusObserver {
                             + slot
                             + ": "
                             + ConsensusFormatter.of(entry)
-                            + " after "
+                            + " conflicts with the earlier decision "
                             + ConsensusFormatter.of(first));
         }
     }
@@ -126,7 +127,11 @@ final class ConsensusChecker implements ConsensusObserver {
                         && !chosenEarlier.getValue().isBefore(confirmed.nextSlot())) {
                     reportViolation(
                             ConsensusRule.CONFIRMED_LEADER_IS_CURRENT,
-                            node + " in " + confirmed + " after " + chosenEarlier);
+                            node
+                                    + " reported "
+                                    + confirmed
+                                    + " without knowing the chosen slot "
+                                    + chosenEarlier);
                 }
             }
             case ProposalOutcome outcome -> {
@@ -146,7 +151,7 @@ final class ConsensusChecker implements ConsensusObserver {
         } else if (!longestLog.startsWith(lines)) {
             reportViolation(
                     ConsensusRule.STATES_AGREE,
-                    node + " has\n" + lines + "another has\n" + longestLog);
+                    node + " has\n" + lines + "but another node has\n" + longestLog);
         }
     }
 
@@ -166,7 +171,7 @@ final class ConsensusChecker implements ConsensusObserver {
         reportViolation(ConsensusRule.NO_NODE_THROWS, node + ": " + cause);
     }
 
-    /** All is over, and all hosts have had time to make good. */
+    /** Called at the end of a run, after all hosts have had time to catch up. */
     void checkFinalState(List<ConsensusHost> hosts, List<ProposalId> finalProposals) {
         for (ProposalId id : finalProposals) {
             if (!(outcomes.get(id) instanceof ProposalOutcome.Decided)) {
@@ -179,7 +184,7 @@ final class ConsensusChecker implements ConsensusObserver {
             if (!host.stateMachine().appliedCommands().equals(longestLog)) {
                 reportViolation(
                         ConsensusRule.PROGRESS_IS_MADE,
-                        host.self() + " has not learned everything");
+                        host.self() + " has not learned all chosen entries");
             }
         }
         List<String> commands =
@@ -203,7 +208,7 @@ final class ConsensusChecker implements ConsensusObserver {
             if (!isAccurate) {
                 reportViolation(
                         ConsensusRule.REPORTED_OUTCOMES_ARE_CORRECT,
-                        outcome + " of " + ConsensusFormatter.of(command));
+                        outcome + " is the wrong outcome for " + ConsensusFormatter.of(command));
             }
         }
     }

@@ -72,7 +72,7 @@ final class ConsensusCluster {
     ConsensusHost host(NodeId node) {
         ConsensusHost host = hosts.get(node);
         if (host == null) {
-            throw new IllegalArgumentException("no host " + node);
+            throw new IllegalArgumentException("unknown host: " + node);
         }
         return host;
     }
@@ -85,18 +85,21 @@ final class ConsensusCluster {
         return new ArrayList<>(hosts.values());
     }
 
-    /** How long messages take, and how many are lost or doubled. */
+    /** Sets the message delays and the loss rate. Messages are duplicated at half the loss rate. */
     void configureNetwork(double lossRate, long minDelayNanos, long maxDelayNanos) {
         network.setFaults(lossRate, lossRate / 2);
         network.setDelay(minDelayNanos, maxDelayNanos);
     }
 
-    /** From now on these messages are lost. */
+    /** From now on, drops the messages that match the filter. */
     void setDropFilter(Predicate<LogMessage> filter) {
         dropFilter = filter;
     }
 
-    /** From now on those can reach each other only, and the others each other. */
+    /**
+     * Separates these nodes from all others, replacing any earlier partition. An empty set heals
+     * the network.
+     */
     void partition(Set<NodeId> nodes) {
         network.heal();
         network.isolated().addAll(nodes);

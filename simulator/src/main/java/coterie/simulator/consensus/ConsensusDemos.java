@@ -218,6 +218,7 @@ record ConsensusDemos(LogProtocol protocol) {
                         """);
     }
 
+    /** The scenario in figure 8 of the Raft paper. */
     ProtocolTrace figure8(long seed) {
         return figure8(cluster(0, seed));
     }
@@ -225,7 +226,7 @@ record ConsensusDemos(LogProtocol protocol) {
     static ProtocolTrace figure8(ConsensusTranscript cluster) {
         cluster.startRecording();
         cluster.setDropFilter(RaftMessage.AppendEntries.class::isInstance);
-        // It fills a batch, so that it travels without the no-op behind it.
+        // The entry fills a batch, so that it is sent without the no-op that follows it.
         cluster.propose(1, "x" + " ".repeat(ConsensusScenario.SETTINGS.batchBytes()));
         cluster.advanceMillis(10);
         cluster.host(1).crash();

@@ -5,54 +5,60 @@ package coterie.simulator.consensus;
  * Faults are injected by the simulator's wrappers and are not in production code.
  */
 enum ConsensusFault {
-    /** No mistake. */
+    /** No fault. */
     NONE,
     /** An acceptor that restarts forgets what it has promised. */
     FORGETS_PROMISE,
     /** An acceptor that restarts forgets what it has accepted. */
     FORGETS_VOTE,
-    /** A voter that lost its disk votes at once, under the incarnation that was admitted. */
+    /**
+     * A voter that lost its disk votes immediately under its old incarnation, without being
+     * admitted again.
+     */
     VOTES_WHEN_WIPED,
-    /** A founder votes before others have said that they know it under no other incarnation. */
+    /**
+     * An initial member votes before the others have confirmed that they know no other incarnation
+     * of it.
+     */
     SKIPS_ENROLMENT,
     /** An acceptor accepts in a lower ballot than it has promised. */
     ACCEPTS_BELOW_PROMISE,
     /** A new proposer proposes its own entry, whatever was accepted. */
     IGNORES_ACCEPTED,
-    /** What rests on a write to the disk is sent before the write. */
+    /** Messages are sent before the state that they depend on is durable. */
     SENDS_BEFORE_PERSIST,
     /** An acceptor confirms a ballot lower than one that it has promised. */
     CONFIRMS_ALWAYS,
-    /** A snapshot does not say which proposals have been chosen lately. */
+    /** A snapshot omits the ids of recently chosen proposals. */
     SNAPSHOT_OMITS_PROPOSAL_IDS,
-    /** A learner takes an entry for another one. */
+    /** A learner receives a different entry from the one that was chosen. */
     LEARNS_WRONG_ENTRY,
-    /** What may yet be chosen is said to have no effect. */
+    /** A proposal with an unknown outcome is reported as having no effect. */
     REPORTS_UNKNOWN_AS_INEFFECTIVE,
-    /** Nobody ever hears of a new ballot. */
+    /** All Prepare messages are lost. */
     LOSES_PREPARE,
-    /** A server of Raft gives its vote to whoever asks in its term. */
+    /** A Raft server votes for every candidate in its current term. */
     RAFT_VOTES_TWICE,
-    /** It votes for a candidate whose history is behind its own. */
+    /** A Raft server votes for a candidate whose history is behind its own. */
     RAFT_VOTES_FOR_STALE_CANDIDATE,
-    /** It restarts without the items that it has acknowledged and not seen committed. */
+    /** A Raft server loses its acknowledged but uncommitted items on restart. */
     RAFT_FORGETS_ITEMS,
-    /** It acknowledges the items of a leader whose term is over. */
+    /** A Raft server acknowledges items from the leader of an earlier term. */
     RAFT_FOLLOWS_OLD_TERM,
-    /** It takes each item that it is sent for committed. */
+    /** A Raft server commits each item as soon as it receives it. */
     RAFT_COMMITS_ON_RECEIPT,
-    /** Its leader counts the copies of an earlier term's item as it counts those of its own. */
+    /** A Raft leader commits an item of an earlier term as soon as a majority stores it. */
     RAFT_COMMITS_OLD_TERM,
-    /** A candidate of ZAB goes on although a supporter has a more recent history. */
+    /** A ZAB candidate proceeds although a supporter has a more recent history. */
     ZAB_IGNORES_RECENCY,
-    /** A process promises one epoch to two candidates. */
+    /** A ZAB process promises the same epoch to two candidates. */
     ZAB_PROMISES_TWICE,
-    /** It stores a new epoch as its current one before the history of that epoch. */
+    /** A ZAB process stores a new epoch as current before it stores that epoch's history. */
     ZAB_EPOCH_WITHOUT_HISTORY,
-    /** It restarts without the proposals that it has acknowledged and not delivered. */
+    /** A ZAB process loses its acknowledged but undelivered proposals on restart. */
     ZAB_FORGETS_PROPOSALS,
-    /** It acknowledges proposals of an epoch before the one that it has promised. */
+    /** A ZAB process acknowledges proposals from an epoch before the one that it has promised. */
     ZAB_FOLLOWS_OLD_EPOCH,
-    /** It takes a commit for one of all that it has. */
+    /** A ZAB process delivers all its proposals on any commit message. */
     ZAB_DELIVERS_ALL
 }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /** Injects a planted {@link ConsensusFault} into a {@link ConsensusHost}. */
 final class ConsensusFaultInjector {
 
-    /** Beyond every item. */
+    /** Greater than the id of any real item. */
     static final ItemId MAX_ITEM_ID = new ItemId(Long.MAX_VALUE, 0);
 
     private final ConsensusFault fault;
@@ -48,12 +48,12 @@ final class ConsensusFaultInjector {
         return fault == ConsensusFault.SENDS_BEFORE_PERSIST;
     }
 
-    /** What a disk holds that was empty. */
+    /** Returns the state with which a node starts on an empty disk. */
     DurableState alterFreshState(DurableState state) {
         return fault == ConsensusFault.SKIPS_ENROLMENT ? enrolled(state) : state;
     }
 
-    /** What a node finds on its disk. */
+    /** Returns the state that a starting node reads from its disk. */
     DurableState alterRestartState(DurableState state) {
         VoterState votes =
                 switch (state.votes()) {
@@ -81,14 +81,13 @@ final class ConsensusFaultInjector {
                 state.entries());
     }
 
-    /** What is left of a disk that was lost. */
+    /** Returns null, for an empty disk, unless the fault preserves the incarnation. */
     @Nullable DurableState stateAfterWipe(DurableState lostState, Snapshot initial) {
         return fault == ConsensusFault.VOTES_WHEN_WIPED
                 ? enrolled(DurableState.fresh(initial, lostState.incarnation()))
                 : null;
     }
 
-    /** What a node hears in place of a message. */
     LogMessage alterIncoming(LogMessage message) {
         return switch (message) {
             case Promise promise when fault == ConsensusFault.IGNORES_ACCEPTED ->
@@ -106,14 +105,13 @@ final class ConsensusFaultInjector {
                             chosen.generation(),
                             chosen.slot(),
                             chosen.ballot(),
-                            new Entry.Command(command.id(), Bytes.ofText("misheard")));
+                            new Entry.Command(command.id(), Bytes.ofText("tampered")));
             case RaftMessage raft -> new RaftFaultInjector(fault).alterIncoming(raft);
             case ZabMessage zab -> new ZabFaultInjector(fault).alterIncoming(zab);
             default -> message;
         };
     }
 
-    /** What a node says in place of a message. */
     LogMessage alterOutgoing(LogMessage message) {
         return message instanceof Install(var snapshot)
                         && fault == ConsensusFault.SNAPSHOT_OMITS_PROPOSAL_IDS
@@ -127,7 +125,7 @@ final class ConsensusFaultInjector {
                 : message;
     }
 
-    /** What follows from a request in place of a rejection. */
+    /** Replaces the rejection of a request with a grant, if the fault calls for it. */
     Effects alterReply(LogMessage request, NodeId requester, long incarnation, Effects effects) {
         if (fault == ConsensusFault.NONE) {
             return effects;
@@ -167,7 +165,6 @@ final class ConsensusFaultInjector {
                                 effects.afterPersist().events()));
     }
 
-    /** What a proposer is told. */
     LogNotification alterNotification(LogNotification notification) {
         return notification instanceof ProposalOutcome.Unknown(var id)
                         && fault == ConsensusFault.REPORTS_UNKNOWN_AS_INEFFECTIVE

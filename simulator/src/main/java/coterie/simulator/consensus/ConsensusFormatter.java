@@ -39,7 +39,7 @@ final class ConsensusFormatter {
         return incarnation == Voters.UNKNOWN_INCARNATION ? ":?" : ":" + abbreviate(incarnation);
     }
 
-    /** Two hexadecimal digits of it. */
+    /** Returns the last two hexadecimal digits. */
     static String abbreviate(long incarnation) {
         return String.format(Locale.ROOT, "%02x", incarnation & 0xff);
     }

@@ -61,7 +61,9 @@ final class ConsensusHost {
         return self;
     }
 
-    /** How long a write takes, at most or always. */
+    /**
+     * Sets the duration of a disk write, as either a constant or the maximum of a random duration.
+     */
     void setSyncTime(long nanos, boolean isConstant) {
         syncNanos = nanos;
         constantSyncTime = isConstant;
@@ -75,7 +77,7 @@ final class ConsensusHost {
         disk = state;
     }
 
-    /** The node, while it runs. */
+    /** The running node, or null if the host is down. */
     @Nullable LogNode node() {
         return node;
     }
@@ -142,7 +144,9 @@ final class ConsensusHost {
         return others.get(random.nextInt(others.size()));
     }
 
-    /** Stands still: whatever comes meanwhile is met when it goes on. */
+    /**
+     * Pauses the node. Messages and ticks that arrive in the meantime are handled when it resumes.
+     */
     void pause(long nanos) {
         observer.onHostAction(self, "stands still");
         pausedUntilNanos = cluster.time.nanos() + nanos;
@@ -163,7 +167,7 @@ final class ConsensusHost {
         }
     }
 
-    /** Stops at once; of what was being written some may be on the disk. */
+    /** Stops the node immediately. A random prefix of the writes in progress reaches the disk. */
     void crash() {
         if (node == null) {
             return;
@@ -179,7 +183,7 @@ final class ConsensusHost {
         observer.onHostAction(self, "crashes");
     }
 
-    /** Loses its disk; it must not run. */
+    /** Erases the disk. The node must be down. */
     void wipe() {
         observer.onHostAction(self, "loses its disk");
         disk = disk == null ? null : faults.stateAfterWipe(disk, cluster.initialSnapshot);

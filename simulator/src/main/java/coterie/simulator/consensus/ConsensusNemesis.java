@@ -119,8 +119,8 @@ final class ConsensusNemesis {
     }
 
     /**
-     * One disk at a time: a majority must live that knows what it voted. Not where one alone
-     * founded the log: it would found another.
+     * Wipes only one disk at a time, because a majority must remember its votes. Never wipes in a
+     * cluster with a single initial member, which would bootstrap a second log.
      */
     private void wipe(ConsensusHost host) {
         boolean cooldownElapsed = cluster.time.nanos() - lastWipeNanos > 2 * TIMEOUT_NANOS;
@@ -138,7 +138,10 @@ final class ConsensusNemesis {
         }
     }
 
-    /** Whether every voter's disk is the one that was admitted, or none has been yet. */
+    /**
+     * Whether every voter still has the disk that was admitted or, during bootstrap, no disk has
+     * been wiped.
+     */
     private boolean areVoterDisksIntact() {
         Voters voters = voters();
         return voters.isBootstrapping()
@@ -150,7 +153,7 @@ final class ConsensusNemesis {
                         });
     }
 
-    /** Those of the longest log. */
+    /** The voters according to the running node with the longest log. */
     private Voters voters() {
         return cluster.hosts().stream()
                 .filter(ConsensusHost::isUp)
@@ -161,7 +164,10 @@ final class ConsensusNemesis {
                 .orElse(Voters.EMPTY);
     }
 
-    /** Some others, as many or two more or less, as far as the node knows them. */
+    /**
+     * Draws a different voter set from the members that the node knows, of the same size or with
+     * two more or fewer. Returns null if the result is not valid.
+     */
     private @Nullable Entry randomVoterChange(LogNode node) {
         if (node.isJoining() || !LogSlot.FIRST.isBefore(node.nextSlot())) {
             return null;

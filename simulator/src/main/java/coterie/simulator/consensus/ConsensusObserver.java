@@ -9,25 +9,22 @@ import coterie.ring.NodeId;
 /** Observes the events of a consensus run as they happen. */
 interface ConsensusObserver {
 
-    /** A leader has worked this out; it may not be on its disk yet. */
+    /** A leader has found that an entry is chosen. The entry may not be on its disk yet. */
     default void onDecided(NodeId node, LogNotification.Learned chosen) {}
 
-    /** A message left. */
     void onSent(NodeId from, NodeId to, LogMessage message, boolean lost);
 
-    /** A node's disk has this. */
+    /** A write has reached a node's disk. */
     default void onStored(NodeId node, StateWrite record) {}
 
-    /** A node was told this. */
     void onNotification(
             NodeId node, LogNotification notification, RecordingStateMachine stateMachine);
 
-    /** A node counted this. */
     default void onEvent(NodeId node, LogEvent event) {}
 
-    /** Something was done to a node, or it did something by itself. */
+    /** A host has started, crashed, paused, proposed an entry, or similar. */
     default void onHostAction(NodeId node, String description) {}
 
-    /** A node has stopped: something was impossible. */
+    /** A node has thrown an exception, and stops. */
     void onException(NodeId node, RuntimeException cause);
 }

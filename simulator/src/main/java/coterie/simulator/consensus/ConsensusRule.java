@@ -4,16 +4,19 @@ package coterie.simulator.consensus;
 enum ConsensusRule {
     /** No two nodes ever learn different entries in a slot. */
     ONE_DECISION_PER_SLOT,
-    /** Whoever has applied the same slots is in the same state. */
+    /** Nodes that have applied the same slots are in the same state. */
     STATES_AGREE,
     /** A command is applied once, however often it was chosen. */
     APPLIED_ONCE,
-    /** What a proposer was told became of its proposal is what became of it. */
+    /** The outcome reported to a proposer matches what happened to its proposal. */
     REPORTED_OUTCOMES_ARE_CORRECT,
-    /** A leader whose ballot was confirmed since some time knows all that was chosen before. */
+    /**
+     * A leader whose leadership is confirmed as of some time knows every entry chosen before that
+     * time.
+     */
     CONFIRMED_LEADER_IS_CURRENT,
-    /** Once the network is quiet, what is proposed is chosen and everybody learns it. */
+    /** Once the network is healthy, new proposals are chosen and all nodes learn them. */
     PROGRESS_IS_MADE,
-    /** No node finds that the impossible has happened. */
+    /** No node throws an exception. */
     NO_NODE_THROWS
 }

@@ -31,7 +31,7 @@ record ConsensusScenario(
 
     static final long MILLIS = 1_000_000;
 
-    /** Everything a little faster than in production, and a log that is soon truncated. */
+    /** Shorter timeouts than in production, and a log that is truncated early. */
     static final LogSettings SETTINGS =
             new LogSettings(
                     150 * MILLIS,

@@ -38,8 +38,8 @@ final class ConsensusTranscript implements ConsensusObserver {
     private long recordingStartNanos;
 
     /**
-     * Founders of whom n1 leads, since it was there first, and others that have yet to be made
-     * voters.
+     * Starts the initial members, and joiners that are not voters yet. n1 starts first, and so
+     * becomes the leader.
      */
     ConsensusTranscript(
             LogProtocol protocol,
@@ -88,7 +88,7 @@ final class ConsensusTranscript implements ConsensusObserver {
         cluster.partition(Set.of());
     }
 
-    /** Lets time pass until one of these nodes leads, and returns which. */
+    /** Advances time until one of these nodes is the leader, and returns its number. */
     int awaitLeader(int... numbers) {
         for (int waited = 0; waited * ConsensusScenario.MILLIS < 10 * TIMEOUT_NANOS; waited++) {
             for (int number : numbers) {
@@ -98,7 +98,8 @@ final class ConsensusTranscript implements ConsensusObserver {
             }
             advanceMillis(1);
         }
-        throw new IllegalStateException("none of " + Arrays.toString(numbers) + " leads");
+        throw new IllegalStateException(
+                "none of " + Arrays.toString(numbers) + " became the leader");
     }
 
     void startRecording() {
@@ -106,7 +107,6 @@ final class ConsensusTranscript implements ConsensusObserver {
         recordingStartNanos = time.nanos();
     }
 
-    /** From now on a message takes so long. */
     void setMessageDelay(long millis) {
         cluster.configureNetwork(
                 0, millis * ConsensusScenario.MILLIS, millis * ConsensusScenario.MILLIS);
@@ -138,7 +138,7 @@ final class ConsensusTranscript implements ConsensusObserver {
                         TIMEOUT_NANOS);
     }
 
-    /** The whole of it, under a title. */
+    /** Returns the recorded steps, with the nodes' final states and any violations. */
     ProtocolTrace toTrace(String title) {
         List<ProtocolTrace.Step> finalStates = new ArrayList<>();
         for (ConsensusHost host : cluster.hosts()) {
@@ -199,7 +199,7 @@ final class ConsensusTranscript implements ConsensusObserver {
             return;
         }
         hiddenHeartbeats.remove(from + " " + to);
-        // A heartbeat that has found a gap is shown after all.
+        // A hidden heartbeat is shown if its reply reports a gap in the log.
         Runnable showHeartbeat = hiddenHeartbeats.remove(to + " " + from);
         if (showHeartbeat != null && HistoryFormatter.reportsGap(message)) {
             showHeartbeat.run();

@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
  * random peer (Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", 1987).
  */
 public final class Epidemic {
-    /** A node stops spreading a rumour after so many peers that knew it already. */
+    /** A node stops spreading a rumour after this many contacts with peers that already had it. */
     private static final int MAX_REDUNDANT_CONTACTS = 2;
 
     private static final long ROUND_MILLIS = 10;
@@ -50,7 +50,7 @@ public final class Epidemic {
         Arrays.fill(learnedInRound, 1, nodes, NEVER);
     }
 
-    /** As scenarios and tables have it. */
+    /** The name of the variant in scenario lists and tables. */
     public static String name(Kind kind, Direction direction) {
         return (kind + "_" + direction).toLowerCase(Locale.ROOT).replace('_', '-');
     }
@@ -80,8 +80,8 @@ public final class Epidemic {
     }
 
     /**
-     * A node cannot tell that it lacks something, so only a pushed rumour costs nothing while there
-     * is no news.
+     * A node cannot know that it lacks an update, so every variant except the pushed rumour sends
+     * messages even when there is nothing new.
      */
     private void contact(int caller, int peer) {
         boolean pushes = direction != Direction.PULL && isSpreading(caller);

@@ -116,7 +116,7 @@ final class HistoryFormatter {
     }
 
     /**
-     * Whether it says nothing new after the last message of its kind between the same two nodes.
+     * Whether the message adds nothing to the previous one of its type between the same two nodes.
      */
     static boolean isHeartbeat(LogMessage message, @Nullable LogMessage last) {
         return switch (message) {

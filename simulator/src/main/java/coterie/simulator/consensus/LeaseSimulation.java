@@ -24,7 +24,7 @@ final class LeaseSimulation {
     private long highestToken;
 
     /**
-     * @param isFenced whether writes carry the lease's token, and the store checks it
+     * @param isFenced whether writes carry a fencing token that the store checks
      */
     LeaseSimulation(ProcessSimulation simulation, boolean isFenced) {
         this.simulation = simulation;
@@ -32,10 +32,11 @@ final class LeaseSimulation {
     }
 
     /**
-     * Lets a work and then b, each for as long as it believes its lease to last.
+     * Starts worker {@code a} and then worker {@code b}. Each writes for as long as it believes
+     * that its lease is valid.
      *
-     * @param clockRate of the clock of a, to that of the lock
-     * @param pauseMillis for how long a stands still between a look at its clock and its write
+     * @param clockRate the speed of {@code a}'s clock relative to the lock service's clock
+     * @param pauseMillis how long {@code a} pauses between checking its lease and its first write
      */
     LeaseSimulation run(double clockRate, long pauseMillis) {
         new Worker("a", clockRate, pauseMillis).requestLease();
@@ -45,7 +46,7 @@ final class LeaseSimulation {
         return this;
     }
 
-    /** Whether no holder's write took effect after one of a later holder. */
+    /** Whether the writes took effect in the order in which their leases were granted. */
     boolean areWritesInLeaseOrder() {
         return writtenTokens.equals(writtenTokens.stream().sorted().toList());
     }
@@ -79,7 +80,9 @@ final class LeaseSimulation {
             return (long) (clockRate * simulation.millis());
         }
 
-        /** The lease counts from the request, since the answer may be long on its way. */
+        /**
+         * The lease is measured from the time of the request, because the response may be delayed.
+         */
         void requestLease() {
             if (!wasGranted) {
                 long requestedAtMillis = clock();

@@ -40,7 +40,7 @@ public final class LogCosts {
      */
     public record Cost(double messages, double bytes, double syncs, double millis) {}
 
-    /** A cluster that has a leader, and is at rest. */
+    /** Starts a cluster, and waits until it has a leader and is idle. */
     public LogCosts(
             LogProtocol protocol, int voters, long messageMillis, long syncMillis, long seed) {
         SplittableRandom random = new SplittableRandom(seed);
@@ -73,7 +73,9 @@ public final class LogCosts {
                 .orElseThrow();
     }
 
-    /** Proposes so many at once, and returns how long it takes until all are decided. */
+    /**
+     * Proposes {@code count} entries at once, and returns the milliseconds until all are decided.
+     */
     private double measureDecisionMillis(ConsensusHost host, int count) {
         long startNanos = time.nanos();
         decidedCount = 0;
@@ -86,16 +88,16 @@ public final class LogCosts {
         }
         while (decidedCount < count) {
             if (time.nanos() - startNanos > TIMEOUT_NANOS) {
-                throw new IllegalStateException("nothing is decided");
+                throw new IllegalStateException("proposals were not decided within the timeout");
             }
             time.advanceNanos(ConsensusScenario.MILLIS);
         }
-        // The followers' disks come to rest, so that the next proposal does not wait for them.
+        // Let the followers finish their syncs, so that the next proposal does not wait for them.
         time.advanceMillis(2 * (SYNC_MILLIS + MESSAGE_MILLIS));
         return (double) (lastDecisionNanos - startNanos) / ConsensusScenario.MILLIS;
     }
 
-    /** The mean of many decisions, so many proposed at once. */
+    /** Returns the mean cost over many decisions, with the given number of concurrent proposals. */
     public Cost costPerDecision(int concurrency) {
         messages = 0;
         bytes = 0;
@@ -113,7 +115,7 @@ public final class LogCosts {
         return cluster.hosts().stream().mapToLong(ConsensusHost::syncCount).sum();
     }
 
-    /** From the leader's death until a proposal of that moment is decided. */
+    /** The time from the leader's crash until an entry proposed at that moment is decided. */
     public double failoverMillis() {
         ConsensusHost survivor = host(false);
         host(true).crash();
@@ -121,8 +123,8 @@ public final class LogCosts {
     }
 
     /**
-     * By one rule for all, since Raft and ZAB have no wire format: numbers as varints, and a byte
-     * for each kind, flag and length.
+     * Estimates the encoded size in the same way for all protocols, since Raft and ZAB have no wire
+     * format. Numbers are varints, and each type tag, flag and length takes one byte.
      */
     private static long sizeOf(@Nullable Object value) {
         return switch (value) {

@@ -23,7 +23,7 @@ public enum LogProtocol implements Voter.Protocol {
         };
     }
 
-    /** As commands have it. */
+    /** The name used on the command line. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT);

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs named processes on the simulator's clock and network, for protocols that keep no log. */
 final class ProcessSimulation {
-    /** A run of a thousand nodes is counted, and not told. */
+    /** Limits the trace of large runs. Further messages are counted but not recorded. */
     private static final int MAX_STEPS = 1_000;
 
     private final VirtualTime time = new VirtualTime();
@@ -44,7 +44,7 @@ final class ProcessSimulation {
         time.advanceMillis(millis);
     }
 
-    /** A timer of a process, which is void if that is down then. */
+    /** Schedules a task for a process. It is skipped if the process is down when it is due. */
     void after(long millis, String process, Runnable task) {
         time.schedule(millis * ConsensusScenario.MILLIS, () -> runIfUp(process, task));
     }

@@ -11,7 +11,7 @@ import java.util.function.LongFunction;
  */
 public record ProtocolDemo(
         String protocol, String scenario, long seed, LongFunction<ProtocolTrace> run) {
-    /** All that there are in this simulator; the first of each protocol is its plainest. */
+    /** Returns all demos. The first one of each protocol is its simplest. */
     public static List<ProtocolDemo> all() {
         String basic = "basic-paxos";
         List<ProtocolDemo> demos =

@@ -6,11 +6,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The recorded steps of one protocol scenario.
+ * The recorded steps of one protocol scenario. The component names are fields of the JSON output.
  *
  * @param title what the scenario demonstrates, in one or more lines
  * @param lanes the participants
- * @param ending their final states
+ * @param ending the participants' final states
  */
 public record ProtocolTrace(String title, List<String> lanes, List<Step> steps, List<Step> ending) {
     /**
@@ -40,7 +40,7 @@ public record ProtocolTrace(String title, List<String> lanes, List<Step> steps, 
         }
     }
 
-    /** A line for each step. */
+    /** Formats the trace as text, with one line per step. */
     public String transcript() {
         StringBuilder text = new StringBuilder();
         title.lines().forEach(line -> text.append("# ").append(line).append('\n'));

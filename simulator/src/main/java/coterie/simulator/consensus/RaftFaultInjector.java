@@ -55,7 +55,10 @@ record RaftFaultInjector(ConsensusFault fault) {
         };
     }
 
-    /** What a server says in place of the answer that it has given, or null. */
+    /**
+     * Returns a positive reply to send instead of the server's real replies, or null if the fault
+     * does not apply.
+     */
     @Nullable LogMessage forgeGrant(
             RaftMessage request, List<LogMessage> replies, DiskIdentity diskIdentity) {
         boolean isStale = replies.stream().anyMatch(StaleTerm.class::isInstance);

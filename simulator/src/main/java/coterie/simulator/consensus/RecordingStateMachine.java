@@ -22,7 +22,7 @@ final class RecordingStateMachine implements StateMachine {
         return Bytes.EMPTY;
     }
 
-    /** What has been applied, a line each. */
+    /** The applied commands, one per line. */
     String appliedCommands() {
         return appliedCommands;
     }

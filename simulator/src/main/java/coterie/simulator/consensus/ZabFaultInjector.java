@@ -62,7 +62,10 @@ record ZabFaultInjector(ConsensusFault fault) {
         };
     }
 
-    /** What a process says in place of the answer that it has given, or null. */
+    /**
+     * Returns an acknowledgement to send instead of the process's real replies, or null if the
+     * fault does not apply.
+     */
     @Nullable LogMessage forgeGrant(
             ZabMessage request, List<LogMessage> replies, DiskIdentity diskIdentity) {
         boolean followsStaleLeader =

@@ -44,9 +44,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a settled cluster serves every kind of request at the first attempt. The other
- * checkers accept a failed request, because a fault may explain it. Here there is no fault and one
- * request at a time, so nothing does.
+ * Checks that a healed cluster serves every kind of request at the first attempt. The other
+ * checkers accept a failed request, because a fault may explain it. Here there are no faults and no
+ * concurrent requests, so every failure is a bug.
  */
 final class AvailabilityCheck {
 
@@ -113,7 +113,7 @@ final class AvailabilityCheck {
         }
         sendEveryRequestType();
 
-        phase = "after a step of all clocks and a restart";
+        phase = "after a jump of all clocks and a restart";
         setClocks(clockStepMillis);
         Machine restarted = anyServer().machine();
         restarted.crash();
@@ -146,7 +146,7 @@ final class AvailabilityCheck {
             }
             nowMillis = Math.max(nowMillis, millis);
         }
-        Content permanent = NamedValues.create("lasting", 0);
+        Content permanent = NamedValues.create("permanent", 0);
         Content expiring = permanent.expiringAt(Math.max(0, nowMillis) + TTL_MILLIS);
         useOrdinaryKeys(permanent, expiring);
         useMap();

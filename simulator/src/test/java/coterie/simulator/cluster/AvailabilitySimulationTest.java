@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs the {@link AvailabilityCheck} on clusters that have come through all faults and ring
+ * Runs the {@link AvailabilityCheck} on clusters that have recovered from random faults and ring
  * changes.
  */
 class AvailabilitySimulationTest {

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The wall clocks step, as when a time server corrects them or a virtual machine resumes. */
+/**
+ * Tests sudden steps of the wall clocks, as when a time server corrects them or a virtual machine
+ * resumes.
+ */
 class ClockStepTest {
 
     private static final long HOUR_MILLIS = 3_600_000;

@@ -22,12 +22,12 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster that does what a test tells it, step by step, and writes down what its nodes say and do
- * meanwhile: a line each.
+ * A cluster that a test drives step by step, and that records each message and action of its nodes
+ * as a line of text.
  *
- * <p>A message takes 1 ms and a sync 5 ms, always, so that the lines change only where the protocol
- * does. Gossip is left out. One client, with one key, sends its newest context with every write.
- * Every rule of the simulator is checked here as well.
+ * <p>A message always takes 1 ms and a sync 5 ms, so that the transcript changes only when the
+ * protocol does. Gossip is omitted. A single client uses one key, and sends its latest context with
+ * every write. The simulator's rules are checked here too.
  */
 final class ClusterTranscript {
 
@@ -44,17 +44,21 @@ final class ClusterTranscript {
     private @Nullable CausalContext context;
     private int successCount;
 
-    /** A cluster of nodes n1, n2 and so on, all up and connected. Nothing is written down yet. */
+    /**
+     * Starts the nodes n1, n2 and so on, and waits until they are connected. Recording is off at
+     * first.
+     */
     ClusterTranscript(int nodes) {
         this(nodes, true);
     }
 
-    /** The same, whose nodes may or may not keep hints for each other. */
+    /**
+     * @param hints whether hinted handoff is enabled
+     */
     ClusterTranscript(int nodes, boolean hints) {
         this(Scenario.forTranscript(nodes, hints));
     }
 
-    /** A cluster of a staged scenario. */
     ClusterTranscript(Scenario scenario) {
         this.cluster =
                 new SimulatedCluster(
@@ -65,7 +69,10 @@ final class ClusterTranscript {
         settle();
     }
 
-    /** The first key that n1, n2 and n3 hold, in this order: the story is easier to follow. */
+    /**
+     * Finds the first key whose primaries are n1, n2 and n3 in this order, which makes transcripts
+     * easier to read.
+     */
     private static Key keyOf(Scenario scenario) {
         List<NodeId> firstNodes = scenario.nodes().stream().limit(REPLICAS).toList();
         return scenario.keys().stream()
@@ -79,37 +86,36 @@ final class ClusterTranscript {
         return ring.preferenceList(ring.partitioner().of(key), replicas);
     }
 
-    /** Begins to write down, at a time that counts as 0. */
+    /** Times in the transcript are relative to this call. */
     void startRecording() {
         recorder.start(null);
     }
 
-    /** The same, and leaves out what nodes say of other partitions than the key's. */
+    /** Like {@link #startRecording}, but omits messages about partitions other than the key's. */
     void startRecordingKeyPartition() {
         recorder.start(cluster.scenario().ring().partitioner().of(key));
     }
 
-    /** Lets time pass. */
     void advanceMillis(long millis) {
         scheduler.time().advanceMillis(millis);
     }
 
-    /** Lets time pass until nothing is in progress any more: connections, too, are back by then. */
+    /** Advances time until all work has finished and connections are re-established. */
     void settle() {
         advanceMillis(5_000);
     }
 
-    /** The client writes a value through a node, with the context that it has. */
+    /** Writes a value through the node, with a strict quorum and the client's context. */
     void write(String node, String value, int n, int w) {
         put(node, NamedValues.create(value, 0), n, w, Quorum.Kind.STRICT);
     }
 
-    /** The same, and fallbacks may stand in. */
+    /** Like {@link #write}, but with a sloppy quorum. */
     void sloppyWrite(String node, String value, int n, int w) {
         put(node, NamedValues.create(value, 0), n, w, Quorum.Kind.SLOPPY);
     }
 
-    /** The client deletes the key through a node, with the context that it has. */
+    /** Deletes the key through the node, with the client's context. */
     void delete(String node, int n, int w) {
         put(node, Tombstone.TOMBSTONE, n, w, Quorum.Kind.STRICT);
     }
@@ -150,22 +156,21 @@ final class ClusterTranscript {
                                 }));
     }
 
-    /** The client reads the key through a node. */
+    /** Reads the key through the node, with a strict quorum. */
     void read(String node, int n, int r) {
         get(node, n, r, Quorum.Kind.STRICT);
     }
 
-    /** The same, and fallbacks may stand in. */
+    /** Like {@link #read}, but with a sloppy quorum. */
     void sloppyRead(String node, int n, int r) {
         get(node, n, r, Quorum.Kind.SLOPPY);
     }
 
-    /** The client reads the key, and wants to see all that it saw when it had this context. */
+    /** Reads the key, and requires the response to cover the given context. */
     void readWithMinContext(@Nullable CausalContext minContext, String node, int n, int r) {
         get(node, n, r, Quorum.Kind.SLOPPY, minContext);
     }
 
-    /** The context that the client has. */
     @Nullable CausalContext context() {
         return context;
     }
@@ -205,101 +210,94 @@ final class ClusterTranscript {
         context = responseContext == null ? context : responseContext;
     }
 
-    /** How many reads and writes have been answered, but for those that failed. */
+    /** The number of reads and writes that have succeeded. */
     int successCount() {
         return successCount;
     }
 
-    /** The client goes on as one that has seen nothing. */
     void clearContext() {
         context = null;
     }
 
-    /** A node's process dies, and its disks forget what they had not synced. */
+    /** Kills the node's process. Unsynced writes are lost. */
     void crash(String node) {
         recorder.addLine(node, "crashes");
         machine(node).crash();
     }
 
-    /** A node's process starts again. */
     void start(String node) {
         recorder.addLine(node, "starts");
         machine(node).start();
     }
 
-    /** A node does nothing for so long. */
     void stall(String node, long millis) {
         recorder.addLine(node, "stalls for " + millis + " ms");
         process(node).stall(0, millis * Scenario.MILLIS);
     }
 
-    /** A node's disks are lost, and its process with them. */
+    /** Crashes the node and erases its disks. */
     void wipe(String node) {
         crash(node);
         recorder.addLine(node, "loses its disks");
         machine(node).wipe(IntStream.range(0, machine(node).shardCount()).boxed().toList());
     }
 
-    /** A record rots on a node's disk. */
     void corruptRecord(String node) {
-        recorder.addLine(node, "record of " + key + " rots");
+        recorder.addLine(node, "record of " + key + " is corrupted");
         machine(node).corruptRecord(key);
     }
 
-    /** A node compares all that it holds with all of its peers. */
+    /** Starts a round of anti-entropy repair between the node and all its peers. */
     void startRepairRound(String node) {
-        recorder.addLine(node, "begins a round of anti-entropy");
+        recorder.addLine(node, "starts a round of anti-entropy repair");
         process(node).node().repair().startRound(_ -> {});
     }
 
-    /** A node hears a message that no other one has any reason to send. */
+    /** Injects a message into a node, as if the peer had sent it. */
     void injectMessage(String node, String from, Message message) {
         process(node).deliver(new NodeId(from), message);
     }
 
-    /** Whether a node has verified what it had forgotten. */
+    /** Whether the node has completed the repairs that follow a loss of data. */
     boolean isVerified(String node) {
         return process(node).node().isVerified();
     }
 
-    /** The client turns to another key, of which it has seen nothing. */
+    /** Switches the client to another key, and clears its context. */
     void selectKey(int number) {
         key = cluster.scenario().keys().get(number);
         context = null;
     }
 
-    /** Where the key lies. */
     PartitionId partition() {
         return cluster.scenario().ring().partitioner().of(key);
     }
 
-    /** Whose story it is. */
+    /** The key that the client currently uses. */
     Key key() {
         return key;
     }
 
-    /** What a node's disk holds under the client's key. */
+    /** Reads the record of the client's key from the node's disk. */
     RecordLookup durableRecord(String node) {
         return machine(node).durableRecord(key);
     }
 
-    /** How often something happened since the beginning. */
+    /** How often the event has occurred since the cluster started. */
     int eventCount(Event event) {
         return cluster.eventCounts().getOrDefault(event, 0);
     }
 
-    /** Cuts a node off from every other one. */
     void isolate(String node) {
-        recorder.addLine(node, "is cut off");
+        recorder.addLine(node, "is isolated");
         for (NodeId other : cluster.scenario().nodes()) {
             cluster.network().block(new NodeId(node), other);
             cluster.network().block(other, new NodeId(node));
         }
     }
 
-    /** Ends all cuts. */
     void healNetwork() {
-        recorder.addLine("network", "is whole again");
+        recorder.addLine("network", "is healed");
         cluster.network().heal();
     }
 
@@ -314,20 +312,19 @@ final class ClusterTranscript {
     SimulatedProcess process(String node) {
         SimulatedProcess process = machine(node).process();
         if (process == null) {
-            throw new IllegalStateException(node + " does not run");
+            throw new IllegalStateException(node + " is not running");
         }
         return process;
     }
 
-    /** The rules that the cluster broke. */
     List<Violation> violations() {
         return cluster.violations().toList();
     }
 
     /**
-     * All that was written down, below a title and above what the disks hold in the end.
+     * Returns the title, the recorded lines, and the final contents of the disks.
      *
-     * @param title a sentence or two, as comment lines
+     * @param title a sentence or two, printed as comment lines
      */
     String render(String title) {
         PreferenceList list = preferenceList(cluster.scenario().ring(), key);
@@ -335,7 +332,7 @@ final class ClusterTranscript {
         title.lines().forEach(line -> text.append("# ").append(line).append('\n'));
         text.append("# Preference list of ").append(key).append(": ").append(list).append('\n');
         recorder.lines().forEach(line -> text.append(line).append('\n'));
-        text.append("# On disk in the end:\n");
+        text.append("# Final state on disk:\n");
         for (Machine machine : cluster.machines()) {
             RecordLookup lookup = machine.durableRecord(key);
             text.append(

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What nodes say to each other, held against the files in {@code transcripts/}. */
+/** Compares the messages between nodes with the golden files in {@code transcripts/}. */
 class ClusterTranscriptTest {
 
     @Test
@@ -22,8 +22,8 @@ class ClusterTranscriptTest {
                 cluster,
                 "quiet-write",
                 """
-                A write that nothing disturbs. It leaves for n2 and n3 before n1 has synced it: one
-                sync deep. The client hears when two disks have it.\
+                A write without failures. n1 replicates it to n2 and n3 during its own disk sync.
+                The write is acknowledged once two replicas have synced it.\
                 """);
     }
 
@@ -46,8 +46,8 @@ class ClusterTranscriptTest {
                 cluster,
                 "read-with-write-back",
                 """
-                n2 alone has b, which superseded a. A read of a majority brings b to n1 before its
-                client hears of it, so that every later majority meets somebody who has it.\
+                Only n2 has value b, which superseded value a. A majority read writes b back to n1
+                before it responds, so that every later majority includes a replica with b.\
                 """);
     }
 
@@ -63,9 +63,9 @@ class ClusterTranscriptTest {
                 cluster,
                 "forwarded-write",
                 """
-                n4 holds no copy of the key and can give it no dot. It has just heard none of the
-                replicas, so it asks who is there, and hands the write to the first that answers,
-                one hop.\
+                n4 is not a replica of the key, so it cannot issue a dot. It has had no recent
+                contact with the replicas, so it probes them and forwards the write to the first
+                replica that replies.\
                 """);
     }
 
@@ -89,8 +89,8 @@ class ClusterTranscriptTest {
                 cluster,
                 "hedged-read-with-repair",
                 """
-                n1 was away when b superseded a, and now it is slow. n4 asks n2 as well when n1 has
-                not answered in 10 ms. The late reply shows that n1 is behind, and n4 repairs it.\
+                n1 missed the write of value b, and is now slow. After 10 ms without a reply, n4
+                also reads from n2. The late reply shows that n1 is stale, so n4 repairs n1.\
                 """);
     }
 
@@ -112,8 +112,8 @@ class ClusterTranscriptTest {
                 cluster,
                 "hinted-write",
                 """
-                n3 is down, and n4 stands in for it: it keeps the object as a hint, which counts,
-                and a read finds it there. When n3 is back it gets it, and n4 forgets it.\
+                n3 is down, so the fallback n4 stores the write as a hint, which counts towards W
+                and serves a read. When n3 restarts, n4 delivers the hint and then deletes it.\
                 """);
     }
 
@@ -137,8 +137,8 @@ class ClusterTranscriptTest {
                 cluster,
                 "write-coordinated-by-a-fallback",
                 """
-                All replicas are down. n4 takes the write in the place of n1, and under an actor of
-                its own; n2 and n3 get hints as well, which do not count.\
+                All primaries are down. n4 coordinates the write as the fallback for n1, using its
+                own actor. It also stores hints for n2 and n3, which do not count towards W.\
                 """);
     }
 
@@ -160,8 +160,8 @@ class ClusterTranscriptTest {
                 cluster,
                 "write-with-a-replica-down",
                 """
-                n3 is down. W=2 is met without it. W=3 has become impossible: the client hears so at
-                once, but b may surface, and here it does. n3 comes back and has neither.\
+                n3 is down. A write with W=2 succeeds. A write with W=3 fails immediately with an
+                unknown outcome, but still takes effect. After a restart, n3 gets it from a hint.\
                 """);
     }
 
@@ -184,10 +184,10 @@ class ClusterTranscriptTest {
                 cluster,
                 "exchange-with-one-differing-key",
                 """
-                n2 was away when b superseded a, and nobody kept a hint. In a round n1 compares the
-                roots of a partition's trees with n2, then what lies under nodes that differ, down to
-                one leaf; then the versions under it, twice; then it brings the key to n2. At the end
-                the roots are equal.\
+                n2 missed the write of value b, and hinted handoff is disabled. In a repair
+                session, n1 compares its Merkle tree with n2's, from the root down to the leaf
+                that differs. It compares that leaf's key versions twice, and then sends the
+                record to n2. Afterwards, the root hashes are equal.\
                 """);
     }
 
@@ -202,7 +202,7 @@ class ClusterTranscriptTest {
             cluster.startRepairRound(node);
             cluster.settle();
         }
-        // By then each has heard from the others that nobody keeps an older hint.
+        // Long enough for every replica to learn that no node stores an older hint.
         cluster.advanceMillis(50_000);
         cluster.startRecording();
 
@@ -212,10 +212,10 @@ class ClusterTranscriptTest {
                 cluster,
                 "collection-in-two-steps",
                 """
-                The key was deleted, and every replica has since seen that each other one holds the
-                tombstone. Once no older hint is kept anywhere and no older request can be under way,
-                n1, the first of the preference list, asks the others whether they agree; then all
-                drop the record.\
+                The key was deleted, and repair has confirmed that all replicas store the
+                tombstone. Once no node stores an older hint and no older request can be in
+                flight, the first primary, n1, asks the other replicas to approve the purge.
+                All replicas then remove the record.\
                 """);
     }
 
@@ -239,9 +239,9 @@ class ClusterTranscriptTest {
                 cluster,
                 "wiped-replica",
                 """
-                n2 comes back with empty disks. It notes that it owes an exchange of every partition
-                with n1, and gives no reply that counts for a strict read until the one of the key's
-                partition has brought back what it forgot. Exchanges of other partitions are left
+                n2 restarts with empty disks, and records a pending repair with n1 for every
+                partition. Its replies do not count towards a strict read until the key's
+                partition has been repaired. The repair messages of all other partitions are left
                 out.\
                 """);
     }

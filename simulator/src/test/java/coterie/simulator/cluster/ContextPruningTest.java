@@ -9,8 +9,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * A node that crashes writes on as another actor, which adds an entry to the context of each key.
- * The key's replicas are n1, n2 and n3; staged nodes keep one idle entry permanently.
+ * Tests context pruning. After a crash, a node writes as a new actor, which adds an entry to the
+ * key's context. The key's replicas are n1, n2 and n3. In this scenario, a context may permanently
+ * keep one prunable entry (an entry whose actor wrote none of the current siblings).
  */
 class ContextPruningTest {
 
@@ -34,7 +35,10 @@ class ContextPruningTest {
         }
     }
 
-    /** Twice: what had become idle after the key was listed goes the second time. */
+    /**
+     * Runs two rounds, because entries that became prunable after the key was queued for pruning
+     * are pruned only in the second.
+     */
     private void repairAndAwaitPruning() {
         for (int round = 0; round < 2; round++) {
             for (String node : List.of("n1", "n2", "n3", "n5")) {

@@ -8,20 +8,17 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Every branch that is worth an {@link Event} must have run, or the simulator is not as hard on the
- * node as it should be.
- */
+/** Checks that the simulation reaches every code path that records an {@link Event}. */
 @Tag("ci")
 class CoverageTest {
 
     private static final int SEEDS = 300;
 
     /**
-     * Takes 65,536 forwarded writes within a minute: {@code ForwardedRequestsTest} sees it; or more
-     * members, or a relay with more to do: {@code GossiperTest} sees it; or a word that comes too
-     * late: {@code RepairTest}; or values that expire: {@code ExpirySimulationTest}; or maps:
-     * {@code MapSimulationTest}.
+     * Events that need conditions which these runs lack: 65,536 forwarded writes within a minute
+     * ({@code ForwardedRequestsTest}), more members or a busy relay ({@code GossiperTest}), a late
+     * message ({@code RepairTest}), expiring values ({@code ExpirySimulationTest}), or maps ({@code
+     * MapSimulationTest}).
      */
     private static final Set<Event> COVERED_BY_OTHER_TESTS =
             EnumSet.of(
@@ -33,7 +30,7 @@ class CoverageTest {
                     Event.REGISTER_EXPIRED,
                     Event.COUNTER_TOTALS_FOLDED);
 
-    /** Runs that change the ring see to it. */
+    /** Covered by runs with ring changes. */
     private static final Set<Event> RING_CHANGE_EVENTS =
             EnumSet.of(
                     Event.HINT_REROUTED,
@@ -45,11 +42,11 @@ class CoverageTest {
                     Event.LEASE_MISSING,
                     Event.REPLANNED);
 
-    /** {@link StrongKeysSimulationTest} sees to it. */
+    /** Covered by {@link StrongKeysSimulationTest}. */
     static final Set<Event> STRONG_KEY_EVENTS =
             EnumSet.range(Event.STRONG_ROUND, Event.SNAPSHOT_LOCKED_KEYS);
 
-    /** Cannot come of a correct history: the faults see it. */
+    /** Impossible in a correct run, and so covered by a planted fault. */
     private static final Set<Event> PLANTED_FAULT_EVENTS = EnumSet.of(Event.REPLICAS_DIVERGED);
 
     @Test
@@ -69,7 +66,7 @@ class CoverageTest {
         }
 
         assertThat(missingEvents).isEmpty();
-        assertThat(missingFailures).as("what the simulator never did to a cluster").isEmpty();
+        assertThat(missingFailures).as("failures that were never injected").isEmpty();
     }
 
     @Test
@@ -87,9 +84,7 @@ class CoverageTest {
         }
 
         assertThat(missingEvents).isEmpty();
-        assertThat(missingFailures)
-                .as("what the simulator never did to a changing cluster")
-                .isEmpty();
+        assertThat(missingFailures).as("failures never injected during ring changes").isEmpty();
     }
 
     @Test

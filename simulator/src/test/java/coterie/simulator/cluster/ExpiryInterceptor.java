@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
 final class ExpiryInterceptor implements Interceptor {
     static final String BUCKET_PREFIX = "expiring";
 
-    /** Messages for which this is true are lost. */
+    /** Drops the messages for which this is true. */
     BiPredicate<NodeId, Message> dropFilter = (_, _) -> false;
 
     long scanDelayMillis;
@@ -259,7 +259,7 @@ final class ExpiryInterceptor implements Interceptor {
                 });
     }
 
-    /** The rows of a table on all disks of a machine. */
+    /** Counts the rows of a table on all disks of a machine. */
     static int rowCount(Machine machine, ShardTable table) {
         return IntStream.range(0, machine.shardCount())
                 .map(shard -> machine.disks().disk(shard).recoverableRows(table).size())

@@ -68,7 +68,7 @@ class ExpirySimulationTest {
         assertThat(violations).isEmpty();
         assertThat((long) checkCount).isGreaterThan(50 * seeds.count());
         assertThat(EnumSet.complementOf(EnumSet.copyOf(observedEvents)))
-                .as("what never happened")
+                .as("events that never occurred")
                 .doesNotContain(
                         Event.RECORD_EXPIRED,
                         Event.REGISTER_EXPIRED,

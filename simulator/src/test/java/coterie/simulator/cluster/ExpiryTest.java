@@ -51,8 +51,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Scripted cases of expiry on whole nodes. Each passes, and fails with the faults that it is to
- * find.
+ * Scripted expiry cases on complete nodes. Each must pass normally, and fail with each planted
+ * fault that it lists.
  */
 class ExpiryTest {
     private static final long YEAR_MILLIS = 365 * 86_400_000L;
@@ -212,12 +212,12 @@ class ExpiryTest {
     }
 
     private static void blindWrites(FourNodeCluster cluster) {
-        cluster.put(0, NamedValues.create("lasting", 0), null, 3);
+        cluster.put(0, NamedValues.create("permanent", 0), null, 3);
         for (int i = 0; i < 10; i++) {
             cluster.put(0, cluster.expiringValue(0, "v" + i, 300), null, 3);
             cluster.advanceMillis(500);
         }
-        assertThat(cluster.get(NON_REPLICA)).containsExactly("lasting");
+        assertThat(cluster.get(NON_REPLICA)).containsExactly("permanent");
     }
 
     private static void expiredWinnerStillHidesLoser(FourNodeCluster cluster) {
@@ -246,7 +246,10 @@ class ExpiryTest {
         assertThat(cluster.listedKeyCount(NON_REPLICA)).isZero();
     }
 
-    /** One replica drops an expired sibling, and another learns that write's dot from a client. */
+    /**
+     * The replicas have equal contexts, but only one has dropped the expired sibling. This can
+     * happen when a replica learns a dot from a client's context.
+     */
     private static void equalContextsConverge(FourNodeCluster cluster) {
         Sibling expired =
                 new Sibling(
@@ -305,7 +308,7 @@ class ExpiryTest {
         cluster.putStrong(0, value);
         cluster.machines.get(0).setClockSkewMillis(YEAR_MILLIS);
         restartWithoutClusterTime(cluster, 0);
-        // It is the key's first primary, so the others have to propose in its place.
+        // Node 0 is the key's first primary, so the other nodes have to propose instead.
         for (int node = 0; node <= NON_REPLICA; node++) {
             cluster.putStrong(node, value);
             assertThat(cluster.executeStrong(node, StrongRequest.Read.READ))
@@ -382,7 +385,7 @@ class ExpiryTest {
                         new Condition.Unchanged(version)));
         cluster.advanceMillis(2_000);
         assertKeyIsPresent.accept(StrongRequest.Inspect.INSPECT);
-        // The intent has no transaction record, so a read finds it void.
+        // The intent has no transaction record, so a read treats it as aborted.
         assertThat(cluster.executeStrong(NON_REPLICA, StrongRequest.Read.READ))
                 .isEqualTo(StrongOutcome.Absent.ABSENT);
     }

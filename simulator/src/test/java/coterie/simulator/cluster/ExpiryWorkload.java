@@ -38,10 +38,13 @@ final class ExpiryWorkload {
     private static final long SECOND_NANOS = 1_000 * Scenario.MILLIS;
     private static final long TIMEOUT_NANOS = 2 * SECOND_NANOS;
 
-    /** The error of cluster time here: the delay of a report and of a grant, and drift. */
+    /**
+     * The maximum error of cluster time in this simulation: the delays of a ring report and a lease
+     * grant, plus drift.
+     */
     private static final long CLOCK_ERROR_MILLIS = 4_000;
 
-    /** After these turns of 5 s, tombstones have been purged. */
+    /** The number of 5 s repair rounds after which tombstones have been purged. */
     private static final int PURGE_ROUNDS = 12;
 
     private static final List<Key> TRANSACTION_KEYS = List.of(key("left"), key("right"));
@@ -50,13 +53,13 @@ final class ExpiryWorkload {
     private final SplittableRandom random;
     private final List<String> violations = new ArrayList<>();
 
-    /** By the name of a value, the true time at which it is meant to expire. */
+    /** The true time at which each value should expire, by the value's name. */
     private final Map<String, Long> expiryMillisByName = new TreeMap<>();
 
     /** Keys that were written once, to all replicas or as a strong key, with the value's name. */
     private final Map<Key, String> writeOnceKeys = new TreeMap<>();
 
-    /** By the name of a value, when it was known to be superseded or to have expired. */
+    /** When each value was first known to be superseded or expired, by the value's name. */
     private final Map<String, Long> removedAtMillis = new TreeMap<>();
 
     private int checkCount;
@@ -96,7 +99,7 @@ final class ExpiryWorkload {
         cluster.scheduler()
                 .after(
                         random.nextLong(SECOND_NANOS / 4),
-                        "the expiry plot",
+                        "the expiry workload",
                         () -> runIteration(rollbacks));
         if (cluster.scenario().seed() % 3 == 1 && random.nextInt(20) == 0) {
             Machine restored = rollbacks.backUpOrRestoreIfDetectable();
@@ -148,10 +151,10 @@ final class ExpiryWorkload {
         String name = NamedValues.nameOf(value);
         require(
                 requestMillis <= expiryMillis(name) + 2 * CLOCK_ERROR_MILLIS,
-                name + " was shown late");
+                name + " was returned after its expiry");
         require(
                 requestMillis <= removedAtMillis.getOrDefault(name, Long.MAX_VALUE),
-                name + " came back");
+                name + " reappeared after its removal");
     }
 
     private void writeOnce(Node node) {
@@ -243,7 +246,7 @@ final class ExpiryWorkload {
                         });
     }
 
-    /** Replaces what it has read, or writes blindly. */
+    /** Reads the key, and then writes it with the read's context or with an empty one. */
     private void update(Node node, Key key) {
         read(
                 node,
@@ -275,7 +278,10 @@ final class ExpiryWorkload {
                 });
     }
 
-    /** Gives both keys one value. Often it leaves them alone for long enough to expire. */
+    /**
+     * Writes the same value to both keys, but only in 10 of every 30 seconds, so that values have
+     * time to expire.
+     */
     private void transact(Node node) {
         if (cluster.scheduler().now() / (10 * SECOND_NANOS) % 3 == 0) {
             Content value = newExpiringValue(node);
@@ -293,7 +299,10 @@ final class ExpiryWorkload {
         }
     }
 
-    /** Each key expires by itself, so one may be missing, but only at about its time. */
+    /**
+     * The keys expire independently, so one of them may be missing, but not long before its expiry
+     * time.
+     */
     private void snapshot(Node node) {
         node.strongKeys()
                 .snapshot(
@@ -315,7 +324,8 @@ final class ExpiryWorkload {
                                                 || now()
                                                         >= expiryMillis(names.getFirst())
                                                                 - 2 * CLOCK_ERROR_MILLIS,
-                                        "a snapshot has half of " + names);
+                                        "a snapshot has only one of the two keys written by "
+                                                + names);
                             }
                         });
     }
@@ -349,7 +359,8 @@ final class ExpiryWorkload {
         require(
                 expiryIndexRows() == 0 || hasLoss,
                 expiryIndexRows() + " rows stay in the expiry index");
-        // That rule counts all repairs, but waits only for the scenario's own keys to converge.
+        // Ignore the rule that converged replicas need no more repairs. Its checker counts the
+        // repairs of this workload's keys, but does not wait for them to converge.
         cluster.violations().toList().stream()
                 .filter(violation -> violation.rule() != Rule.REPAIR_COMES_TO_REST)
                 .forEach(violation -> violations.add(violation.toString()));

@@ -26,7 +26,7 @@ final class FeedConsumer {
     /** The names of each key's values. */
     final SortedMap<Key, List<String>> bucketCopy = new TreeMap<>();
 
-    /** The lasting values that came back after an event had replaced them. */
+    /** The non-expiring values that reappeared after an event had replaced them. */
     final List<String> resurrected = new ArrayList<>();
 
     int eventCount;
@@ -76,7 +76,7 @@ final class FeedConsumer {
                 original.positions());
     }
 
-    /** Returns whether it has caught up. */
+    /** Applies a response of the feed, and returns whether the consumer has caught up. */
     boolean applyAndCheckCaughtUp(Node node, Object outcome) {
         if (outcome instanceof FeedOutcome.Events page) {
             page.events().forEach(this::apply);

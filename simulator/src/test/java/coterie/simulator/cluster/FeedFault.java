@@ -6,23 +6,28 @@ package coterie.simulator.cluster;
  */
 enum FeedFault {
     NONE,
-    /** Only the coordinator of a write lists the key. */
+    /** Only the coordinator of a write lists the key in its change index. */
     INDEXES_ONLY_AT_COORDINATOR,
-    /** A position of an unknown run is trusted. */
+    /**
+     * A cursor position is trusted even if it is from a process run that the shard does not know.
+     */
     TRUSTS_UNKNOWN_RUN,
-    /** A position is trusted beyond the end of its run. */
+    /**
+     * A cursor position is trusted even if it lies beyond the last change that the shard has from
+     * that process run.
+     */
     TRUSTS_POSITION_PAST_RUN_END,
-    /** The cursor moves over rows that have had no event. */
+    /** The cursor advances over rows for which no event was returned. */
     CURSOR_SKIPS_ROWS,
-    /** The read of an event need not cover the row's context. */
+    /** The read that builds an event need not cover the context in the change row. */
     IGNORES_CHANGE_CONTEXT,
     /** A strong key is read before its row's ballot is settled. */
     READS_UNSETTLED_BALLOT,
-    /** Each replica's row makes an event. */
+    /** Each replica's change row produces its own event. */
     NO_DEDUP,
-    /** Any passed row of a key stands for all its states. */
+    /** Once the cursor has passed any row of a key, all states of that key count as delivered. */
     DEDUPS_BY_KEY_ONLY,
-    /** Keys from before the feed are not listed. */
+    /** Keys written before the feed was enabled are not listed. */
     NO_BACKFILL,
     /** Tombstones are purged regardless of the feed. */
     EARLY_PURGE,

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Plants a {@link FeedFault}, and lets a test lose messages. */
 final class FeedInterceptor implements Interceptor {
-    /** Which messages are lost. */
+    /** Selects the messages to drop. */
     interface DropFilter {
         boolean test(NodeId from, NodeId to, Message message);
     }
@@ -81,7 +81,8 @@ final class FeedInterceptor implements Interceptor {
         if (fault == FeedFault.EMITS_UNREPLICATED_STATE
                 && isLost
                 && message instanceof WriteRequest.Replicate replicate) {
-            // The read takes its write-back for done, so the event rests on one replica.
+            // Fakes the acknowledgement of the read repair, so that the event's state is on only
+            // one replica.
             Node sender = Objects.requireNonNull(cluster.machine(from).process()).node();
             sender.peerListener()
                     .onMessage(to, new PeerReply.Stored(replicate.id(), replicate.epoch()));

@@ -51,7 +51,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Each rule of the change feed in a scenario that passes, and fails with the rule's planted fault.
+ * Tests each guarantee of the change feed with a scripted scenario. Each scenario must pass
+ * normally, and fail if the matching {@link FeedFault} is planted.
  */
 @Tag("ci")
 class FeedTest {
@@ -132,7 +133,7 @@ class FeedTest {
                         node.feeds().changes(consumer.request(node, limit, 0), listener::accept)));
     }
 
-    /** Asks another node for each page. */
+    /** Polls until the consumer has caught up, using a different node for each page. */
     private void catchUp(FeedConsumer consumer, int limit) {
         for (int pages = 0; !poll(consumer, nextNode++ % 4, limit); pages++) {
             assertThat(pages).as("pages").isLessThan(200);
@@ -378,7 +379,7 @@ class FeedTest {
         cluster.put(1, value("other"), null, 2);
         poll(consumer, 3, 100);
         assertThat(consumer.bucketCopy.get(KEY)).contains("other");
-        assertThat(consumer.resurrected).as("the feed's returned values").isEmpty();
+        assertThat(consumer.resurrected).as("the feed's resurrected values").isEmpty();
     }
 
     private void repairFor(int seconds, Runnable afterEachRound) {
@@ -447,7 +448,7 @@ class FeedTest {
                                         .changes(consumer.request(node, 1, 0), listener::accept)))
                 .isEqualTo(FeedOutcome.Rejection.NO_FEED);
         assertThat(cluster.rowCount(ShardTable.CHANGES))
-                .as("only the runs")
+                .as("only each shard's run history remains")
                 .isLessThanOrEqualTo(cluster.machines.stream().mapToInt(Machine::shardCount).sum());
     }
 
@@ -505,7 +506,10 @@ class FeedTest {
         assertThat(signals).containsExactly(3, 3);
     }
 
-    /** Starts a transaction on node 3, which learns of its intent only when the result is run. */
+    /**
+     * Starts a transaction on node 3, and withholds the reply to its intent until the returned
+     * action is run.
+     */
     private Runnable openTransaction(List<Object> outcomes) {
         List<Runnable> delayed = new ArrayList<>();
         Set<Long> intents = new HashSet<>();

@@ -33,12 +33,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Two consumers, and writers of lasting values, beside the clients of an {@link ExpiryWorkload}.
+ * Two feed consumers, and writers of non-expiring values, which run alongside an {@link
+ * ExpiryWorkload}.
  */
 final class FeedWorkload {
     private static final long SECOND_NANOS = 1_000 * Scenario.MILLIS;
     private static final long TIMEOUT_NANOS = 3 * SECOND_NANOS;
-    private static final String TRANSACTION_PREFIX = "lasting-once";
+    private static final String TRANSACTION_PREFIX = "lasting-once"; // "lasting" keys have no TTL.
 
     private static final Command ENABLE_FEED =
             new Command.SetBucket(
@@ -205,7 +206,8 @@ final class FeedWorkload {
     }
 
     /**
-     * Compares the copies with the bucket, after the cluster has healed and all else has expired.
+     * Compares the consumers' copies with the bucket, after the cluster has healed and all expiring
+     * values have expired.
      */
     List<String> finish() {
         List<String> violations = new ArrayList<>();
@@ -234,12 +236,17 @@ final class FeedWorkload {
             stored.values().removeIf(List::isEmpty);
             if (!stored.equals(consumer.bucketCopy)) {
                 violations.add(
-                        "the bucket has " + stored + ", but the copy " + consumer.bucketCopy);
+                        "the bucket has "
+                                + stored
+                                + ", but the consumer's copy has "
+                                + consumer.bucketCopy);
             }
-            consumer.resurrected.forEach(name -> violations.add(name + " came back"));
+            consumer.resurrected.forEach(
+                    name -> violations.add(name + " reappeared after it was replaced"));
         }
         if (!hasLoss && !missedWhenCaughtUp.isEmpty()) {
-            violations.add("the consumer caught up without the committed " + missedWhenCaughtUp);
+            violations.add(
+                    "the consumer caught up but missed the committed keys " + missedWhenCaughtUp);
         }
         return violations;
     }

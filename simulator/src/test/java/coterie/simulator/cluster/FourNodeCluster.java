@@ -33,7 +33,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Four nodes with leases, cluster time and strong keys, and a client that waits for each response.
+ * A simulated cluster of four nodes with ring leases, cluster time and strong keys. Each request
+ * method advances virtual time until the response arrives.
  */
 final class FourNodeCluster {
     static final Key KEY = Key.of(ExpiryInterceptor.BUCKET_PREFIX, new byte[] {'k'});
@@ -42,7 +43,7 @@ final class FourNodeCluster {
     final SimulatedCluster simulation;
     final ExpiryInterceptor interceptor;
 
-    /** The three primaries of {@link #KEY}, and then the node that is none. */
+    /** The three primaries of {@link #KEY}, followed by the node that is not a replica. */
     final List<Machine> machines;
 
     private final ExpiryFault fault;
@@ -113,7 +114,6 @@ final class FourNodeCluster {
         return simulation.eventCounts().getOrDefault(event, 0);
     }
 
-    /** Sends a request and waits for its outcome. */
     Object sendAndAwait(Consumer<Consumer<Object>> request) {
         List<Object> outcomes = new ArrayList<>();
         request.accept(outcomes::add);
@@ -204,7 +204,7 @@ final class FourNodeCluster {
                 .sum();
     }
 
-    /** From now on, writes do not reach these replicas from others. */
+    /** From now on, drops replicated writes to these nodes and no other messages. */
     void dropWritesTo(Integer... nodes) {
         List<NodeId> targets = Stream.of(nodes).map(node -> machines.get(node).id()).toList();
         interceptor.dropFilter =

@@ -13,7 +13,7 @@ import coterie.storage.StoreHint;
 import coterie.storage.version.Siblings;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of hints when things go wrong twice. */
+/** Tests hinted handoff when a second failure follows the first. */
 class HandoffTest {
 
     private static final NodeId N3 = new NodeId("n3");
@@ -111,9 +111,9 @@ class HandoffTest {
     }
 
     /**
-     * A collection is proven only after every member has said that it keeps no hint from before. So
-     * this hint is planted, as if the fallback's directory had been copied back from an older day:
-     * the last line of defence is that an expired hint goes nowhere.
+     * A purge requires every member to confirm that it stores no older hint. The test therefore
+     * plants the hint, as if the fallback's directory had been restored from an old copy. The last
+     * safeguard is that an expired hint is never delivered.
      */
     @Test
     void expiredHintOfPurgedValueIsDiscarded() {
@@ -171,8 +171,8 @@ class HandoffTest {
     }
 
     /**
-     * The fallback and its target have none of the key's records in common, so that what it gave up
-     * is proven to be there only by those who do.
+     * The fallback is not a replica of the key, so only the target's repair with the other
+     * primaries proves that it has the discarded write.
      */
     @Test
     void repairForDiscardedHintStaysPendingUntilTargetRepairsWithAllPrimaries() {

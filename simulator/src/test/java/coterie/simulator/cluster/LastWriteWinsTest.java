@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** A bucket in which the last write wins, on nodes whose clocks are an hour off, either way. */
+/** Tests a last-write-wins bucket on nodes whose clocks are an hour ahead or behind. */
 class LastWriteWinsTest {
 
     private static final long HOUR_MILLIS = 3_600_000;
@@ -33,7 +33,7 @@ class LastWriteWinsTest {
 
     private ClusterTranscript cluster = new ClusterTranscript(4, false);
 
-    /** What a client was told: a context and a time, which its token carries. */
+    /** The causal context and the latest timestamp that a response gave to a client. */
     private record ClientContext(@Nullable CausalContext context, @Nullable Long latestMillis) {
         static final ClientContext NONE = new ClientContext(null, null);
     }
@@ -146,8 +146,8 @@ class LastWriteWinsTest {
     }
 
     /**
-     * The client's context covers the first value alone. That no other one comes to light, which
-     * had lost to it, is due to the time that it carries.
+     * The client's context covers only the first value. Its timestamp is what keeps a concurrent
+     * value, which had lost to the first, from becoming the winner.
      */
     @Test
     void writeWithClientTimestampWinsAtReplicaThatMissedEarlierWrites() {
@@ -164,7 +164,10 @@ class LastWriteWinsTest {
         assertThat(cluster.violations()).isEmpty();
     }
 
-    /** Writes at n1 and n3, which do not hear of each other; n2 hears of neither. */
+    /**
+     * Writes at n1 and n3 while all replicas are isolated, so n2 receives neither write. Returns
+     * the response from n1.
+     */
     private ClientContext writeConcurrently() {
         isolateReplicas();
         ClientContext first = put("n1", "first", ClientContext.NONE, 1);
@@ -269,7 +272,7 @@ class LastWriteWinsTest {
         cluster.process(node).node().adopt(cluster.process("n4").node().metadata());
     }
 
-    /** Whoever supersedes a value is later than it, so what majorities show never gets older. */
+    /** A write gets a later timestamp than the values that it supersedes. */
     @Test
     void timestampsOfMajorityReadsNeverDecrease() {
         for (int seed = 0; seed < 6; seed++) {

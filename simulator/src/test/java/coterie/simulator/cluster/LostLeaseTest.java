@@ -35,7 +35,7 @@ class LostLeaseTest {
                                 BucketProperties.Conflict.SIBLINGS));
         cluster.sendAndAwait(
                 listener -> cluster.node(0).propose(setBucket, TIMEOUT_NANOS, listener::accept));
-        // The replicas differ, so the key is also read alone and written back.
+        // The replicas differ, so the range read also needs a single-key read with read repair.
         cluster.dropWritesTo(2);
         cluster.put(0, NamedValues.create("a", 0), null, 2);
         cluster.interceptor.dropFilter =

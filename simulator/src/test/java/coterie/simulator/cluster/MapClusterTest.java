@@ -30,7 +30,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Maps on real nodes in virtual time: who coordinates, and when totals are folded. */
+/**
+ * Tests maps on real nodes in virtual time: which node coordinates, and when a counter's per-actor
+ * totals are folded into one.
+ */
 class MapClusterTest {
 
     private final FourNodeCluster cluster =
@@ -191,7 +194,7 @@ class MapClusterTest {
     void nothingIsFoldedWhileOneReplicaCannotCompleteRepair() {
         incrementAndRestart(21);
         NodeId second = cluster.machines.get(1).id();
-        // It responds to the others, but never completes a comparison of its own.
+        // The replica responds to the others, but never completes a repair session of its own.
         cluster.interceptor.dropFilter =
                 (to, message) -> to.equals(second) && message instanceof RepairReply;
         restart(1);

@@ -35,7 +35,10 @@ final class MapWorkload {
     private static final long TIMEOUT_NANOS = 2 * SECOND_NANOS;
     private static final int MAX_TRIES = 8;
 
-    /** It is also cleared and deleted, so it may lack anything, but must count nothing twice. */
+    /**
+     * This key is also cleared and deleted, so it may lack any update, but it must never count an
+     * increment twice.
+     */
     private static final Key RESET_KEY = key("reset");
 
     private static final List<Key> KEYS = List.of(key("one"), key("other"), RESET_KEY);
@@ -48,8 +51,8 @@ final class MapWorkload {
     private boolean isPaused;
 
     /**
-     * Every increment adds a bit of its own, so a counter shows which it has, and a duplicate
-     * carries.
+     * The expected contents of a map. Each increment sets its own bit of a counter, so the counter
+     * shows which increments were applied, and a duplicate carries into an unused bit.
      */
     private static final class ExpectedMap {
         final Map<String, Long> sentBits = new TreeMap<>();
@@ -84,7 +87,7 @@ final class MapWorkload {
         cluster.scheduler()
                 .after(
                         random.nextLong(isHealing ? 8 * SECOND_NANOS : SECOND_NANOS / 3),
-                        "the map plot",
+                        "the map workload",
                         () -> runIteration(rollbacks));
         if (!isHealing && cluster.scenario().seed() % 3 == 1 && random.nextInt(20) == 0) {
             Machine restored = rollbacks.backUpOrRestoreIfDetectable();
@@ -109,7 +112,7 @@ final class MapWorkload {
     }
 
     private void increment(Key key, ExpectedMap map, String requestId) {
-        // Two bits for each, so that a duplicate cannot pass for another increment.
+        // Two bits per increment, so that a duplicate cannot be mistaken for another increment.
         String field = "n" + map.increments / 30;
         long amount = 1L << (2 * (map.increments++ % 30));
         map.sentBits.merge(field, amount, Long::sum);
@@ -161,8 +164,8 @@ final class MapWorkload {
     }
 
     /**
-     * Removes an element that a read has seen. Sometimes it is added again, which the removal has
-     * not seen.
+     * Removes an element with the context of a read. Sometimes it also adds the element again
+     * concurrently, and that add must win.
      */
     private void remove(Key key, ExpectedMap map) {
         if (map.present.isEmpty() || cluster.servingProcesses().isEmpty()) {
@@ -288,7 +291,10 @@ final class MapWorkload {
         return acknowledgedCount;
     }
 
-    /** Goes on, with some crashes, until request ids have been folded. Returns the violations. */
+    /**
+     * Continues, with occasional crashes, until request ids have been folded. Returns the
+     * violations.
+     */
     List<String> finish() {
         for (int round = 0; round < 45; round++) {
             if (round % 9 == 8) {
@@ -301,7 +307,7 @@ final class MapWorkload {
             cluster.servingProcesses()
                     .forEach(server -> server.node().repair().startRound(_ -> {}));
         }
-        // A fold spreads with the next round, and there may be one after any round.
+        // Any repair round can trigger a fold, which reaches all replicas only in the next round.
         for (int round = 0;
                 round < 10 && KEYS.stream().anyMatch(key -> distinctReplicaStates(key).size() > 1);
                 round++) {
@@ -311,7 +317,8 @@ final class MapWorkload {
         }
         List<String> violations = new ArrayList<>();
         expected.forEach((key, map) -> check(key, map, violations));
-        // That rule counts all repairs, but waits only for the scenario's own keys to converge.
+        // Ignore the rule that converged replicas need no more repairs. Its checker counts the
+        // repairs of this workload's keys, but does not wait for them to converge.
         cluster.violations().toList().stream()
                 .filter(violation -> violation.rule() != Rule.REPAIR_COMES_TO_REST)
                 .forEach(violation -> violations.add(violation.toString()));

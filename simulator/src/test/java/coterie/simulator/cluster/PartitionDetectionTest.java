@@ -9,9 +9,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Half of a cluster falls silent. By gossip alone a side that is no majority takes long to believe
- * it, since it blames itself; but the transport's heartbeats give up a connection on which nothing
- * has come for 5 s, and say so.
+ * A network partition splits a cluster in half. With gossip alone, a side without a majority is
+ * slow to detect this, because its nodes suspect their own health. But the transport closes a
+ * connection after 5 s without a heartbeat, and reports that to the node.
  */
 class PartitionDetectionTest {
 

@@ -12,29 +12,33 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Each mistake that is built in on purpose must be found, by the checker whose business it is. */
+/** Checks that the simulation detects every planted fault, as a violation of the expected rule. */
 class PlantedFaultTest {
 
-    /** What can be broken only where the ring changes. */
+    /** The rules that only runs with ring changes can violate. */
     private static EnumSet<Rule> ringChangeRules() {
         return EnumSet.range(Rule.ONE_DECISION, Rule.CHANGES_END);
     }
 
-    /** One of so many seeds must show the mistake; most mistakes show within ten. */
+    /** One of this many seeds must expose the fault. Most faults are exposed within ten. */
     private static final int MAX_SEEDS = 100;
 
-    /** What goes on in a run. Some mistakes take much bad luck in an ordinary one. */
+    /** The failures of a run. Some faults are too rarely exposed by an ordinary scenario. */
     enum ScenarioKind {
         ORDINARY,
-        /** Nodes are away all the time. */
+        /** Nodes are often down. */
         OUTAGES,
-        /** Writes miss a replica, and the next disk is lost as soon as the last is refilled. */
+        /**
+         * Writes miss a replica, and a disk is lost as soon as the previous one has been repaired.
+         */
         LOST_DISKS,
-        /** Writes miss a replica, and records rot while the network hinders their repair. */
+        /**
+         * Writes miss a replica, and records are corrupted while message loss delays their repair.
+         */
         CORRUPTION
     }
 
-    /** A mistake, and the rule that it must be seen to break. */
+    /** A planted fault, and the rule that it must violate. */
     record FaultCase(PlantedFault fault, Rule rule, ScenarioKind scenarioKind) {
 
         FaultCase(PlantedFault fault, Rule rule) {

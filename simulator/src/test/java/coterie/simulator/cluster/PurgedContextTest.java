@@ -11,8 +11,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * A client comes back with the context of a value that was deleted since, and whose tombstone was
- * collected. The key's replicas are n1, n2 and n3.
+ * A client reads with the context of a value that has since been deleted, and whose tombstone was
+ * purged. The key's replicas are n1, n2 and n3.
  */
 class PurgedContextTest {
 
@@ -24,9 +24,7 @@ class PurgedContextTest {
         assertThat(cluster.violations()).isEmpty();
     }
 
-    /**
-     * Writes and deletes the key, until no replica remembers it; returns what a client had seen.
-     */
+    /** Writes and deletes the key, waits for the purge, and returns the context of the write. */
     private @Nullable CausalContext contextOfPurgedValue() {
         cluster.write("n1", "old", 3, 3);
         cluster.settle();

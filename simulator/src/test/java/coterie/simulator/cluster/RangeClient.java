@@ -34,7 +34,7 @@ final class RangeClient {
         this.random = new SplittableRandom(~cluster.scenario().seed());
     }
 
-    /** Keys in two collections. */
+    /** Returns a key in one of two collections. */
     static Key key(int number) {
         return Key.of("b@", (number % 2 + "/k" + number).getBytes(UTF_8));
     }
@@ -76,7 +76,7 @@ final class RangeClient {
                 RequestedQuorum.strict(3, pick(List.of(ReplicaCount.Symbolic.values())));
         long timeout = random.nextLong(20, 3_000) * Scenario.MILLIS;
         ClientRequest request =
-                new ClientRequest(cluster, process, "a range at " + sampleKey, timeout);
+                new ClientRequest(cluster, process, "range read around " + sampleKey, timeout);
         Map<Key, Consumer<RangeOutcome.@Nullable Entry>> checks =
                 new TreeMap<>(Comparator.comparing(Key::bytes, KeyRange.order(range.reverse())));
         for (Key key : keys) {

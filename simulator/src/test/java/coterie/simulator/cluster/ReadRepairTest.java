@@ -8,13 +8,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a read repairs after its answer, and how much of that may be in progress. */
+/** Tests read repair after the client's response, and its concurrency limits. */
 class ReadRepairTest {
 
-    /** The most repairs of a shard in progress. */
+    /** The maximum number of concurrent read repairs per shard. */
     private static final int MAX_IN_FLIGHT = 256;
 
-    /** The most requests of a shard that wait for late replies. */
+    /** The maximum number of requests per shard that wait for late replies. */
     private static final int MAX_AWAITING_LATE_REPLIES = 1_024;
 
     private static final int REQUESTS_OVER_LIMIT = 40;
@@ -47,7 +47,7 @@ class ReadRepairTest {
             cluster.sloppyRead("n1", 3, 3);
         }
         cluster.advanceMillis(1);
-        // What they find out still comes to n1, and what it sends does not arrive.
+        // Replies from n3 still reach n1, but n1's repairs are lost, and so stay in flight.
         cluster.network().block(new NodeId("n1"), new NodeId("n3"));
         cluster.advanceMillis(100);
 

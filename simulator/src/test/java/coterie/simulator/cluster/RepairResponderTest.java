@@ -15,7 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a node makes of an exchange that cannot be. */
+/** Tests how a node handles invalid anti-entropy requests. */
 class RepairResponderTest {
 
     private static final Epoch EPOCH = Epoch.FIRST;
@@ -32,10 +32,11 @@ class RepairResponderTest {
         ExpectedVersion otherVersion = new ExpectedVersion(otherKey, VersionDigest.NONE);
         List<RepairRequest<?>> invalidRequests =
                 List.of(
-                        // Another ring, and a partition beyond the last.
+                        // A wrong epoch, and a partition that does not exist.
                         new RepairRequest.TreeNode(1, new Epoch(99), PARTITION, 2, 0, 0),
                         new RepairRequest.TreeNode(2, EPOCH, NONEXISTENT_PARTITION, 2, 0, 0),
-                        // Records that the two have not in common, and a node that there is not.
+                        // Records that the two nodes do not share, and a tree node that does not
+                        // exist.
                         new RepairRequest.TreeNode(3, EPOCH, PARTITION, 9, 0, 0),
                         new RepairRequest.TreeNode(4, EPOCH, PARTITION, 9, 1, 16),
                         new RepairRequest.LeafVersions(
@@ -67,7 +68,7 @@ class RepairResponderTest {
         assertThat(cluster.violations()).isEmpty();
     }
 
-    /** A key of another partition than 0, whatever the others are. */
+    /** A negative hash is in the upper half of the ring, whatever the number of partitions. */
     private static Key keyOutsidePartitionZero() {
         for (int i = 0; ; i++) {
             Key key = Key.of("b", new byte[] {(byte) i});

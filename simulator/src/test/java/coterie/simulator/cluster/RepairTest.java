@@ -11,7 +11,7 @@ import coterie.storage.RecordLookup;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Replicas that repair themselves while no client reads. */
+/** Tests that anti-entropy repair makes replicas converge without client reads. */
 class RepairTest {
 
     private static final List<String> NODES = List.of("n1", "n2", "n3");
@@ -92,7 +92,10 @@ class RepairTest {
         assertThat(cluster.isVerified("n2")).isTrue();
     }
 
-    /** A write of N=5 may rest on it and on two nodes that are no primaries of a read of N=3. */
+    /**
+     * A write with N=5 may be stored only on the wiped replica and on two nodes that a read with
+     * N=3 does not query.
+     */
     @Test
     void wipedReplicaIsUnverifiedWhileReplicasOfALargerNAreDown() {
         ClusterTranscript fiveNodes = new ClusterTranscript(5, false);
@@ -116,7 +119,10 @@ class RepairTest {
         assertThat(fiveNodes.eventCount(Event.REPLICA_UNVERIFIED)).isPositive();
     }
 
-    /** With one of the five away, three reads and two writes of five do not overlap. */
+    /**
+     * A write stored only on the wiped replica and the one node that is down had W=2 of 5, which
+     * this read's quorum is not guaranteed to intersect.
+     */
     @Test
     void wipedReplicaServesReadsWhoseGuaranteeDoesNotDependOnTheDownNode() {
         ClusterTranscript fiveNodes = new ClusterTranscript(5, false);

@@ -12,17 +12,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Each mistake in how the ring changes must be found, with the bad luck that it takes.
+ * Checks that the simulation detects every planted fault in ring changes.
  *
- * <p>Chance hardly brings that about, so each has its plot. A node alone with an old ring is a
- * quorum of nobody but itself: two must be behind together, and answer within one lease. And a
- * newcomer's answers count for no strict read before it was compared with all others, whatever it
- * claims to have copied.
+ * <p>Random failures rarely expose these faults, so each has a script. A single node with an
+ * outdated ring cannot form a quorum: two nodes must be outdated together, and serve a request
+ * before their leases expire. Also, strict reads ignore a new node's replies until it has completed
+ * repair with all other replicas, even if it reports its transfers as complete.
  */
 @Tag("ci")
 class RingChangeFaultTest {
 
-    /** One of so many seeds must show the mistake. */
+    /** One of this many seeds must expose the fault. */
     private static final int SEEDS = 40;
 
     private static final int CLIENTS = 20;
@@ -31,10 +31,10 @@ class RingChangeFaultTest {
     private static final long SLOW_DISK_MILLIS = 1_500;
 
     /**
-     * A mistake, and the rule that it must be seen to break.
+     * A planted fault, and the rule that it must violate.
      *
-     * @param clients how many work meanwhile; none where the plot says who asks for what
-     * @param scriptSetup what happens
+     * @param clients the number of random clients; 0 if the script sends all requests
+     * @param scriptSetup schedules the ring change and the failures
      */
     record FaultCase(
             PlantedFault fault, Rule rule, int clients, Consumer<RingChangeScript> scriptSetup) {
@@ -107,7 +107,7 @@ class RingChangeFaultTest {
         script.leave("n2");
     }
 
-    /** Some still read by the old ring when others go by the new one already. */
+    /** Some nodes still read from the old ring while others already use the new one. */
     private static void leaveWhileAllNodesRead(RingChangeScript script) {
         script.writeKeysToAllReplicas(script.machine("n3"), 3);
         script.atStep(Step.SWITCH, () -> readEverywhere(script));
@@ -115,8 +115,8 @@ class RingChangeFaultTest {
     }
 
     /**
-     * Two members do not hear that the ring changes, and are heard. As long as they have leases
-     * they serve each other by the old ring, so the change must wait for them.
+     * Two members can send but not receive, so they miss the ring change. While their leases last,
+     * they serve requests together under the old ring, so the change must wait for them.
      */
     private static void joinWhileTwoMembersCannotReceive(RingChangeScript script) {
         script.atStep(Step.SWITCH, () -> script.blockIncoming(script.nonVoterAndFollower(), 4_000));
@@ -124,8 +124,8 @@ class RingChangeFaultTest {
     }
 
     /**
-     * Two members that hear nobody but each other know of the old ring alone, by which they are a
-     * quorum. The others go on without them once their leases have run out.
+     * Two isolated members know only the old ring, in which they form a quorum. The others continue
+     * without them once their leases have expired.
      */
     private static void joinWithTwoMembersIsolated(RingChangeScript script) {
         script.atStep(Step.SWITCH, () -> script.isolate(script.nonVoterAndFollower(), 8_000));
@@ -133,8 +133,8 @@ class RingChangeFaultTest {
     }
 
     /**
-     * The same, but they have slept meanwhile: when they wake, a clock that stood still tells them
-     * that they have their leases yet.
+     * Two members are isolated and suspended. If their clocks stop during the suspension, their
+     * leases still seem valid when they resume.
      */
     private static void joinWithTwoMembersSuspended(RingChangeScript script) {
         script.atStep(
@@ -143,9 +143,9 @@ class RingChangeFaultTest {
     }
 
     /**
-     * What the others are to hold when one leaves does not go on the disks of one of them for a
-     * while, so it must not be read there. No newcomer: one that begins with empty disks is not
-     * believed before it was compared with all others, whatever it claims.
+     * A member with a full disk cannot store the records that it takes over, so reads must not move
+     * to it yet. A join would not expose the fault, because a node that starts empty stays
+     * unverified until it has completed repair with all other replicas.
      */
     private static void leaveWhileOneDiskIsFull(RingChangeScript script) {
         script.writeKeysToAllReplicas(script.machine("n3"), 3);
@@ -164,9 +164,9 @@ class RingChangeFaultTest {
     }
 
     /**
-     * One that is held for dead is but slow to save what was agreed on. As long as it has a lease
-     * it writes by the old ring, and nobody will be compared with it: so nothing may be copied
-     * before its lease has run out.
+     * A member is removed as dead, but is only slow to save the cluster metadata. While its lease
+     * lasts, it writes under the old ring, and no node will ever repair from it. So no transfer may
+     * start before that lease has expired.
      */
     private static void removeMemberThatIsStillRunning(RingChangeScript script) {
         Machine slowMachine = script.machine("n4");
@@ -185,7 +185,10 @@ class RingChangeFaultTest {
                 () -> script.propose("n3", new RingChange.Remove(slowMachine.id(), true)));
     }
 
-    /** Again and again while the nodes come to the step, before one that goes has handed over. */
+    /**
+     * Reads repeatedly while the nodes adopt the step, before the leaving member has handed over
+     * its records.
+     */
     private static void readEverywhere(RingChangeScript script) {
         for (int millis = 2; millis <= 40; millis += 2) {
             script.after(

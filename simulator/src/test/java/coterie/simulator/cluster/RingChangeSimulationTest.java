@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Rings that change at random, while clients work and everything else befalls the cluster, too. */
+/** Simulates random ring changes under client load and all kinds of failures. */
 class RingChangeSimulationTest {
 
     private static final Seeds SEEDS = new Seeds(1, 1);

@@ -25,13 +25,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What may go wrong while the ring changes, one thing at a time, under a steady load. */
+/** Injects one specific failure at a time into a ring change, under a steady load. */
 class RingChangeTest {
 
     private static final int SEEDS = 2;
     private static final long A_MINUTE_MILLIS = 60_000;
 
-    /** At which point of a change something happens. */
+    /** The point of a ring change at which the failure is injected. */
     enum Phase {
         BEGIN(Step.BEGIN),
         SWITCH(Step.SWITCH),
@@ -123,7 +123,7 @@ class RingChangeTest {
         simulate(
                 script -> {
                     Set<Step> startedSteps = EnumSet.noneOf(Step.class);
-                    // With three copies a dead member and a lost disk would be too much.
+                    // Three replicas could not tolerate both a dead member and a lost disk.
                     script.propose("n1", new Command.SetStrongCopies(5));
                     script.after(1_000, script.cluster()::enableStrongKeys);
                     new StrongClients(script.cluster(), new SplittableRandom(1)).start();
@@ -138,7 +138,8 @@ class RingChangeTest {
                 result -> {
                     hasMembersAfter(changeKind).accept(result);
                     assertThat(result.membership().epoch())
-                            .as("three of the change, two of other disks, two of its own again")
+                            .as(
+                                    "3 epochs for the change, 2 for new disks, 2 to register the real disk")
                             .isEqualTo(new Epoch(8));
                 });
     }

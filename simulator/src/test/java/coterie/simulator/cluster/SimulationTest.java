@@ -14,7 +14,7 @@ class SimulationTest {
     private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(40);
     private static final int FAULT_FREE_SEEDS = 10;
 
-    /** The most requests of a hundred that fail, in trouble and without. */
+    /** The limits on the share of failed requests, with and without injected faults. */
     private static final int MAX_FAILED_PERCENT = 50;
 
     private static final int MAX_FAILED_PERCENT_WITHOUT_FAULTS = 5;
@@ -66,7 +66,8 @@ class SimulationTest {
     }
 
     /**
-     * It once found an exchange that ended as soon as it had its turn, and blocked its partition.
+     * A regression seed for a repair session that ends as soon as it is dequeued, and then blocks
+     * its partition.
      */
     @Test
     void seed54347ViolatesNoRule() {

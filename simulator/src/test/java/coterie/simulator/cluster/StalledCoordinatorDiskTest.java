@@ -7,14 +7,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A coordinator whose disk has stalled does not keep writes from the other replicas. */
+/**
+ * Checks that a coordinator with a stalled disk does not delay writes that the other replicas could
+ * serve.
+ */
 class StalledCoordinatorDiskTest {
 
     private static final long STALL_MILLIS = 1_000;
 
     private final FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE);
 
-    /** The first write occupies the writer, and is acknowledged by the other replicas. */
+    /**
+     * The first write blocks the storage writer thread, and is acknowledged by the other replicas.
+     */
     private void stallFirstNode() {
         stallFirstNode(2);
     }

@@ -11,14 +11,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * A node stands still, and all connections to it stay: nobody is told. The key's replicas are n1,
- * n2 and n3.
+ * A node stalls while its connections stay open, so its peers are not notified. The key's replicas
+ * are n1, n2 and n3.
  */
 class StalledNodeTest {
 
     private static final int STALL_MILLIS = 4_000;
 
-    /** What a request takes that waits for nobody who is silent, and some more. */
+    /** Enough for a request that does not wait for a stalled node. */
     private static final int FAST_RESPONSE_MILLIS = 30;
 
     private static final int TIMEOUT_MILLIS = 550;

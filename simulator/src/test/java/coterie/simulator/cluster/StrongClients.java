@@ -17,8 +17,8 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * Clients who read and change strong keys, each one request after the other: the first keys often,
- * so that requests meet, and the last ones seldom, so that values have to outlast trouble.
+ * Clients that read and write strong keys, each with one request at a time. They use the first keys
+ * often, so that requests conflict, and the others rarely, so that values must survive failures.
  */
 final class StrongClients {
 
@@ -73,7 +73,8 @@ final class StrongClients {
         }
         int index = random.nextInt(random.nextInt(4) == 0 ? KEYS : 2);
         Key key = keys.get(index);
-        // Receipts keep a tombstone for longer than a run lasts, so most keys have none.
+        // Request ids create receipts, which delay the purge of a tombstone beyond the end of a
+        // run. So only one key uses them.
         boolean withRequestIds = index == 0;
         send(
                 key,
@@ -86,7 +87,7 @@ final class StrongClients {
         return histories.computeIfAbsent(key, _ -> new StrongHistory());
     }
 
-    /** Reads a key, and tells whether that had an answer. */
+    /** Reads a key, and reports whether the read succeeded. */
     void read(Key key, Consumer<Boolean> onResult) {
         send(key, history(key).startRead(now()), MAX_TIMEOUT_NANOS, onResult);
     }

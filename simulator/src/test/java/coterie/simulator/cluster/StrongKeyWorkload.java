@@ -19,15 +19,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run with strong keys: their clients and those of transactions, damage to their cells, and an
- * operator who accepts a loss that lasts once all trouble is over. In the end every key has to
- * answer.
+ * Adds strong keys to a run: their clients, transaction clients, corruption of registers, and an
+ * operator who accepts any data loss that persists after healing. At the end, every key must be
+ * readable.
  */
 final class StrongKeyWorkload {
 
     private static final long TICK_NANOS = 1_000 * Scenario.MILLIS;
 
-    /** For so many turns in a row the operator sees a loss before it is accepted. */
+    /**
+     * The operator accepts a data loss after it has been reported for this many consecutive ticks.
+     */
     private static final int ACCEPT_LOSS_AFTER_TICKS = 30;
 
     private static final int MAX_FINAL_TICKS = 200;
@@ -61,7 +63,10 @@ final class StrongKeyWorkload {
         }
     }
 
-    /** At any moment, also during ring changes and after disks were replaced. */
+    /**
+     * Restores old copies at any moment, including during ring changes and after disks were
+     * replaced.
+     */
     private void rollBackRepeatedly(DiskRollbacks rollbacks) {
         if (!cluster.isHealing()) {
             Machine machine = rollbacks.backUpOrRestoreIfDetectable();
@@ -71,19 +76,20 @@ final class StrongKeyWorkload {
             cluster.scheduler()
                     .after(
                             random.nextLong(TICK_NANOS),
-                            "an old copy",
+                            "disk rollback",
                             () -> rollBackRepeatedly(rollbacks));
         }
     }
 
     private void tick() {
-        cluster.scheduler().after(TICK_NANOS, "the strong plot", this::tick);
+        cluster.scheduler().after(TICK_NANOS, "the strong key workload", this::tick);
         if (cluster.isHealing()) {
             acceptPersistentLoss();
         } else if (cluster.scenario().seed() % 3 == 0 && random.nextInt(4) == 0) {
             corruptRegister();
         } else if (!cluster.servingProcesses().isEmpty() && random.nextInt(3) == 0) {
-            // Sweeps are to meet requests and trouble, and would mostly come after both.
+            // Starts repair now so that it overlaps with requests and failures. Periodic rounds
+            // would mostly come later.
             cluster.servingProcesses()
                     .get(random.nextInt(cluster.servingProcesses().size()))
                     .node()
@@ -102,14 +108,15 @@ final class StrongKeyWorkload {
                         ? RegisterRowReader.partitionRowKey(partition)
                         : KeyCodec.recordKey(partition, key);
         if (machine.disks().disk(machine.disks().shardOf(key)).corrupt(ShardTable.REGISTERS, row)) {
-            cluster.scheduler().trace("damage", machine.id() + " " + key + " " + row.length);
+            cluster.scheduler().trace("corrupt", machine.id() + " " + key + " " + row.length);
             nodesWithDataLoss.add(machine.id());
         }
     }
 
     private void acceptPersistentLoss() {
         StrongStatus status = status();
-        // Aftershocks cut links after the healing, and no key is repaired across a cut.
+        // RepairPhaseNemesis partitions the network after healing, and no key can be repaired
+        // across a partition.
         boolean isLossReported =
                 status.lostPartitions() + status.unrepairedKeys() > 0
                         && !cluster.network().isPartitioned();
@@ -148,7 +155,7 @@ final class StrongKeyWorkload {
         return clients.responseCount();
     }
 
-    /** Reads all keys once the ring has come to rest, and says what is wrong. */
+    /** Reads all keys once the cluster has settled, and returns the violations. */
     List<String> finish() {
         Set<Key> unread = new TreeSet<>(clients.keys());
         unread.addAll(TransactionWorkload.KEYS);
@@ -163,7 +170,7 @@ final class StrongKeyWorkload {
         if (!unread.isEmpty() || !isSettled()) {
             problems.add(
                     unread
-                            + " stay silent at epoch "
+                            + " stay unreadable at epoch "
                             + cluster.topology().epoch()
                             + ", with "
                             + status());
@@ -175,9 +182,7 @@ final class StrongKeyWorkload {
                 && nodesWithDataLoss.size() < 2
                 && cluster.minPartitionOwnerCount() > 2) {
             problems.add(
-                    "a loss had to be accepted, though only "
-                            + nodesWithDataLoss
-                            + " lost something");
+                    "a loss had to be accepted, though only " + nodesWithDataLoss + " lost data");
         }
         problems.addAll(violationsBeforeLoss == null ? violations() : violationsBeforeLoss);
         return problems;

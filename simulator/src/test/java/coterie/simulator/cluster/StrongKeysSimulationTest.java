@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Strong keys stay linearizable, and their transactions strictly serializable, while everything
- * befalls the cluster that befalls ordinary ones.
+ * Checks that strong keys stay linearizable, and transactions strictly serializable, under all
+ * simulated failures.
  */
 class StrongKeysSimulationTest {
 
@@ -21,7 +21,7 @@ class StrongKeysSimulationTest {
     private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(40);
     private static final int LONG_SEEDS = 700;
 
-    /** One seed in so many changes the ring several times in a row. */
+    /** One in this many seeds changes the ring several times in a row. */
     private static final int RING_CHANGES_ONE_IN = 5;
 
     private static final int CHANGES = 3;

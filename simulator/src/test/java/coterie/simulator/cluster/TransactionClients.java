@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients who run a {@link TransactionWorkload} on whole nodes, and send each transaction again
- * until it has an outcome.
+ * Clients that run a {@link TransactionWorkload} against complete nodes, and retry each transaction
+ * until its outcome is known.
  */
 final class TransactionClients {
 
@@ -36,7 +36,7 @@ final class TransactionClients {
         cluster.scheduler()
                 .after(
                         random.nextLong(1, 2 * cluster.scenario().thinkTimeNanos()),
-                        "a client of transactions",
+                        "a transaction client",
                         () -> sendNextRequest(previous));
     }
 
@@ -58,7 +58,7 @@ final class TransactionClients {
                 _ -> scheduleNextRequest(operation));
     }
 
-    /** Takes a snapshot, and tells whether that had an answer. */
+    /** Reads a snapshot of the keys, and reports whether the read succeeded. */
     void read(Consumer<Boolean> onResult) {
         send(history.snapshot(), MAX_TIMEOUT_NANOS, onResult);
     }

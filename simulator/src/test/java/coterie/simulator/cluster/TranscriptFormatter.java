@@ -36,17 +36,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages, outcomes and what they are made of, in as few words as a reader needs.
+ * Formats messages and outcomes compactly for transcripts.
  *
- * <p>The incarnation of a node is written as its name, a later one with a stroke for each before
- * it, since its number is random: {@code n1.4:7} is dot 7 of n1, under the birth 4. A context is
- * what it covers: {@code {n1.4≤7 n2.1:3}} has n1's dots up to 7, and of n2's the third alone.
+ * <p>Incarnation numbers are random, so an incarnation is printed as its node's name, with one
+ * apostrophe for each earlier incarnation. {@code n1.4:7} is dot 7 of the actor that n1 created at
+ * counter 4. A context lists what it covers: {@code {n1.4≤7 n2.1:3}} covers n1's dots up to 7, and
+ * only dot 3 of n2.
  */
 final class TranscriptFormatter {
 
     private final Map<Long, String> incarnationNames = new TreeMap<>();
 
-    /** Gives the incarnation of an actor its name, unless it has one. */
+    /** Assigns a display name to the actor's incarnation, unless it has one. */
     void registerActor(NodeId node, Actor actor) {
         if (!incarnationNames.containsKey(actor.incarnation())) {
             long earlierCount =
@@ -60,7 +61,7 @@ final class TranscriptFormatter {
     String of(Message message) {
         return switch (message) {
             case PeerRequest.Read read ->
-                    "Read " + read.key() + (read.withHints() ? ", hints as well" : "");
+                    "Read " + read.key() + (read.withHints() ? ", including hints" : "");
             case WriteRequest.Replicate replicate -> of(replicate);
             case WriteRequest.DeliverHint deliver ->
                     "DeliverHint " + deliver.key() + " " + of(deliver.record().siblings());
@@ -82,8 +83,8 @@ final class TranscriptFormatter {
             case ReportRequest report -> "Report " + report.topic();
             case RegisterRequest.AcceptorCall request ->
                     request.request().getClass().getSimpleName() + " " + request.key();
-            case RegisterRequest.Compare compare -> "compare " + compare.ballots();
-            case RegisterReply.StaleKeys staleKeys -> "behind in " + staleKeys.keys();
+            case RegisterRequest.Compare compare -> "Compare " + compare.ballots();
+            case RegisterReply.StaleKeys staleKeys -> "StaleKeys " + staleKeys.keys();
             case RegisterRequest.Fetch fetch -> "Fetch of " + fetch.partition();
             case RegisterReply.Registers page -> "Registers, " + page.registers().size();
             case RegisterRequest.ListRegisters(var keys) ->
@@ -95,16 +96,16 @@ final class TranscriptFormatter {
             case RegisterReply.ProposeReply reply -> reply.outcome().getClass().getSimpleName();
             case RepairRequest<?> repair -> of(repair);
             case PeerReply.ReadReply reply ->
-                    "HeldReply "
+                    "ReadReply "
                             + of(reply.record().siblings())
-                            + ", copies "
+                            + ", N="
                             + reply.record().replicaCount()
                             + (reply.verified() ? "" : ", unverified");
             case PeerReply.Stored _ -> "Stored";
             case PeerReply.HintDelivered delivered ->
                     "HintDelivered" + (delivered.pauseMillis() > 0 ? ", pause" : "");
             case PeerReply.ForwardReply forwarded -> "ForwardReply " + of(forwarded.outcome());
-            case PeerReply.Keys keys -> "Keys, " + keys.keys().size() + " of them";
+            case PeerReply.Keys keys -> "Keys, " + keys.keys().size();
             case WriteRequest.ReplicateDelta _,
                     FeedPeerRequest<?> _,
                     PeerReply.ChangePage _,
@@ -117,10 +118,10 @@ final class TranscriptFormatter {
 
             case ConsensusMessage consensus -> consensus.message().getClass().getSimpleName();
             case RingReport report -> "RingReport of epoch " + report.epoch();
-            case LeaseGrant grant -> "LeaseGrant" + (grant.isGranted() ? "" : ", none");
-            case PositionReport _ -> "Position";
-            case WitnessRequest _ -> "Remember";
-            case WitnessReply _ -> "Remembered";
+            case LeaseGrant grant -> "LeaseGrant" + (grant.isGranted() ? "" : ", denied");
+            case PositionReport _ -> "PositionReport";
+            case WitnessRequest _ -> "WitnessRequest";
+            case WitnessReply _ -> "WitnessReply";
             case RepairReply repair -> of(repair);
             case PeerReply.Refused rejected -> "Refused " + rejected.reason();
         };
@@ -131,7 +132,7 @@ final class TranscriptFormatter {
                 + replicate.key()
                 + " "
                 + of(replicate.record().siblings())
-                + ", copies "
+                + ", N="
                 + replicate.record().replicaCount()
                 + (replicate.hintFor() == null ? "" : ", a hint for " + replicate.hintFor());
     }
@@ -145,7 +146,7 @@ final class TranscriptFormatter {
                             + "/"
                             + node.index()
                             + partition
-                            + ", copies ≥ "
+                            + ", N ≥ "
                             + node.minReplicaCount();
             case RepairRequest.LeafVersions leaves ->
                     "LeafVersions "
@@ -173,7 +174,7 @@ final class TranscriptFormatter {
             case RepairRequest.FetchRecords fetch ->
                     "FetchRecords"
                             + partition
-                            + ", copies "
+                            + ", N="
                             + fetch.minReplicaCount()
                             + "…"
                             + fetch.maxReplicaCount()
@@ -206,7 +207,7 @@ final class TranscriptFormatter {
             case RepairReply.Totals totals -> "Totals, " + totals.totals().size();
             case RepairReply.Collected collected -> "Collected " + collected.indexes();
             case RepairReply.Verified verified ->
-                    verified.isVerified() ? "Verified" : "Verified not with all";
+                    verified.isVerified() ? "Verified" : "Not verified with all replicas";
             case RepairReply.Records records ->
                     "Records of "
                             + records.records().stream()
@@ -280,9 +281,9 @@ final class TranscriptFormatter {
                 .collect(Collectors.joining(" ", "{", "}"));
     }
 
-    /** With what context a client writes. */
+    /** Formats the context that a client sent with a write, or returns an empty string for null. */
     String contextSuffix(@Nullable CausalContext context) {
-        return context == null ? "" : " after " + of(context);
+        return context == null ? "" : " with context " + of(context);
     }
 
     private String of(Dot dot) {

@@ -30,10 +30,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Writes down what nodes say and do, a line each, from the moment when it is told to begin. */
+/** Records each message and action of the nodes as a line of text, once it has been started. */
 final class TranscriptRecorder implements NodeObserver {
 
-    /** What happens by the way, at times that chance decides. */
+    /** Omitted, because they occur in the background at random times. */
     private static final Set<Event> GOSSIP_EVENTS =
             EnumSet.of(
                     Event.MEMBER_SUSPECTED,
@@ -57,7 +57,7 @@ final class TranscriptRecorder implements NodeObserver {
         this.scheduler = scheduler;
     }
 
-    /** A request is known by who asked it. */
+    /** Message ids are unique only per sender of a request. */
     private record RequestKey(NodeId sender, long id) implements Comparable<RequestKey> {
         @Override
         public int compareTo(RequestKey other) {
@@ -67,9 +67,9 @@ final class TranscriptRecorder implements NodeObserver {
     }
 
     /**
-     * Begins to write, at a time that counts as 0.
+     * Starts recording. Times are relative to this call.
      *
-     * @param onlyPartition the one partition of which exchanges are told, or null for all
+     * @param onlyPartition the only partition whose repair messages are recorded, or null for all
      */
     void start(@Nullable PartitionId onlyPartition) {
         partition = onlyPartition;
@@ -77,17 +77,15 @@ final class TranscriptRecorder implements NodeObserver {
         startNanos = scheduler.now();
     }
 
-    /** What it has written. */
     List<String> lines() {
         return lines;
     }
 
-    /** The words that it uses. */
     TranscriptFormatter formatter() {
         return formatter;
     }
 
-    /** Writes a line, if it is to write anything. */
+    /** Does nothing before recording has started. */
     void addLine(String participant, String text) {
         if (recording) {
             long micros = (scheduler.now() - startNanos) / 1_000;
@@ -99,7 +97,6 @@ final class TranscriptRecorder implements NodeObserver {
         }
     }
 
-    /** A line as it stands in the file. */
     static String formatLine(String time, String participant, String text) {
         return String.format(Locale.ROOT, "%9s  %-13s %s", time, participant, text);
     }
@@ -161,11 +158,11 @@ final class TranscriptRecorder implements NodeObserver {
                         node.value(),
                         "merges " + key + " " + formatter.of(store.record().siblings()));
             }
-            case Change.Unchanged _ -> addLine(node.value(), "has all of it of " + key);
+            case Change.Unchanged _ -> addLine(node.value(), "is already up to date for " + key);
             case Change.Remove _ -> addLine(node.value(), "removes " + key);
-            case Change.VersionMismatch _ -> addLine(node.value(), "leaves " + key + " as it is");
-            case Change.HintDropped _ -> addLine(node.value(), "drops a hint of " + key);
-            case Change.WriteRejection rejection -> addLine(node.value(), "refuses " + rejection);
+            case Change.VersionMismatch _ -> addLine(node.value(), "leaves " + key + " unchanged");
+            case Change.HintDropped _ -> addLine(node.value(), "drops a hint for " + key);
+            case Change.WriteRejection rejection -> addLine(node.value(), "rejects " + rejection);
         }
     }
 
@@ -175,7 +172,8 @@ final class TranscriptRecorder implements NodeObserver {
                 node.value(),
                 switch (outcome) {
                     case UpdateOutcome.Durable _ -> "synced " + key;
-                    case UpdateOutcome.InvalidWrite rejection -> "refused " + rejection.reason();
+                    case UpdateOutcome.InvalidWrite rejection ->
+                            "rejected as invalid: " + rejection.reason();
                     case UpdateOutcome.Rejected rejected -> "rejected " + rejected.cause();
                     case UpdateOutcome.Failed _ -> "failed to sync " + key;
                 });
@@ -198,6 +196,6 @@ final class TranscriptRecorder implements NodeObserver {
         } catch (MalformedException malformed) {
             throw new IllegalStateException(malformed);
         }
-        throw new IllegalStateException("no node says " + packet.name());
+        throw new IllegalStateException("unknown message type " + packet.name());
     }
 }

@@ -7,10 +7,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What each protocol can come to, whenever the trouble begins. */
+/** Checks the possible outcomes of each commit protocol, for a failure at every step. */
 class AllOrNothingTest {
 
-    /** More lines than any healthy run has. */
+    /** More than the number of transcript lines in any run without failures. */
     private static final int FAILURE_POINTS = 14;
 
     @ParameterizedTest

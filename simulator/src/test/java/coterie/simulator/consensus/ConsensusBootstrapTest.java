@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** How three founders begin, when one comes late and one loses its disk. */
+/** Tests the bootstrap of three initial members when one starts late and another loses its disk. */
 @ParameterizedClass
 @EnumSource(LogProtocol.class)
 class ConsensusBootstrapTest {
@@ -52,7 +52,10 @@ class ConsensusBootstrapTest {
         return node != null && node.canVote();
     }
 
-    /** n1 and n2 choose while n3 has never been up; then n2 forgets it, and meets n3 alone. */
+    /**
+     * n1 and n2 try to choose an entry before n3 has ever started. Then n2 loses its disk, and runs
+     * with only n3.
+     */
     private ConsensusCluster proposeThenWipeVoter(ConsensusFault fault) {
         ConsensusCluster cluster = newCluster(3, fault);
         cluster.host(1).start();

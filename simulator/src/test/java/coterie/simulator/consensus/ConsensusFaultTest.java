@@ -12,19 +12,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Each mistake that is built in on purpose must be found, by the checker whose business it is. */
+/**
+ * Checks that the consensus simulation detects every planted fault, as a violation of the expected
+ * rule.
+ */
 class ConsensusFaultTest {
 
-    /** One of so many seeds must show the mistake; most mistakes show within fifty. */
+    /** One of this many seeds must expose the fault. Most faults are exposed within fifty. */
     private static final int SEEDS = 1_500;
 
     /**
-     * Takes an order of starts that hardly comes by chance: {@code ConsensusBootstrapTest} makes
-     * it.
+     * Needs a start order that rarely occurs at random, and that {@code ConsensusBootstrapTest}
+     * scripts.
      */
     private static final ConsensusFault COVERED_BY_BOOTSTRAP_TEST = ConsensusFault.SKIPS_ENROLMENT;
 
-    /** A mistake, and the rule that it must be seen to break. */
+    /** A planted fault, and the rule that it must violate. */
     record FaultCase(LogProtocol protocol, ConsensusFault fault, ConsensusRule rule) {
         FaultCase(ConsensusFault fault, ConsensusRule rule) {
             this(LogProtocol.PAXOS, fault, rule);
@@ -105,7 +108,7 @@ class ConsensusFaultTest {
                         ConsensusSimulation.run(
                                 ConsensusScenario.of(
                                         faultCase.protocol(), seed, ConsensusFault.NONE));
-                assertThat(control.violations()).as("seed %d without it", seed).isEmpty();
+                assertThat(control.violations()).as("seed %d without the fault", seed).isEmpty();
                 return;
             }
         }
@@ -127,8 +130,8 @@ class ConsensusFaultTest {
     }
 
     /**
-     * A leader that is cut off usually gives up before another is elected; servers that restart
-     * elect one sooner.
+     * An isolated leader usually steps down before another is elected. Restarting the followers
+     * makes them elect one sooner.
      */
     private static Set<ConsensusRule> rulesViolatedWhenDeposedLeaderReturns(
             long seed, ConsensusFault fault) {

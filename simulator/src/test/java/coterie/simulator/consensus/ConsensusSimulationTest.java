@@ -16,7 +16,7 @@ class ConsensusSimulationTest {
     private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(1_500);
     private static final int LONG_SEEDS = 20_000;
 
-    /** What no correct node does: {@code PaxosNodeTest} does it. */
+    /** Events that these runs of correct nodes never produce. {@code PaxosNodeTest} covers them. */
     private static final Set<LogEvent> COVERED_BY_OTHER_TESTS =
             EnumSet.of(
                     LogEvent.FORGED_BALLOT,
@@ -27,13 +27,12 @@ class ConsensusSimulationTest {
                     LogEvent.PROPOSALS_FULL);
 
     /**
-     * Two of three voters lose their disks there, and only the second knew that the first was
-     * admitted again. Such a cluster has to stop, and to be recovered.
+     * In these runs two of three voters lose their disks, and only the second knew that the first
+     * had been readmitted. Such a cluster must stop, and needs a forced recovery.
      */
     private static final Set<Long> SEEDS_WITH_TWO_LOST_DISKS =
             Set.of(10_874L, 15_793L, 18_369L, 18_814L);
 
-    /** What Raft and ZAB do not count. */
     private static final Set<LogEvent> PAXOS_ONLY_EVENTS =
             EnumSet.of(
                     LogEvent.UNADMITTED_VOTE,
@@ -60,7 +59,10 @@ class ConsensusSimulationTest {
         }
     }
 
-    /** A founder that had not enrolled yet was left out, and another one lost its disk. */
+    /**
+     * A regression seed in which one initial member has not enrolled yet when the others are
+     * admitted, and another loses its disk.
+     */
     @ParameterizedTest
     @EnumSource
     void lateEnrollingInitialMemberIsAdmittedWithTheOthers(LogProtocol protocol) {

@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What nodes say to each other, held against the files in {@code transcripts/}. */
+/** Compares the transcripts of the protocol demos with the golden files in {@code transcripts/}. */
 class ConsensusTranscriptTest {
     static List<ProtocolDemo> demos() {
         return ProtocolDemo.all();

@@ -10,7 +10,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Basic Paxos, leases and gossip, over as many seeds as the long runs of the log have. */
+/**
+ * Tests basic Paxos, leases and gossip, with as many seeds as the long consensus simulations use.
+ */
 class PaxosLeaseAndGossipTest {
     private static final int SEEDS = 20_000;
 
@@ -84,8 +86,8 @@ class PaxosLeaseAndGossipTest {
     }
 
     /**
-     * Pittel (1987) has log2 n + ln n + O(1) rounds for push; the rumour leaves the share s =
-     * exp(-(3 - 3s)), 6 %.
+     * Push needs log2 n + ln n + O(1) rounds (Pittel, 1987). A pushed rumour misses the share s of
+     * nodes that solves s = exp(-(3 - 3s)), about 6%.
      */
     @Test
     void gossipMatchesPublishedResults() {

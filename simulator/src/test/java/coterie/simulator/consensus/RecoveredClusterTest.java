@@ -18,7 +18,9 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Five founders, of whom three go away permanently, and come back nevertheless. */
+/**
+ * Tests a forced recovery after three of five initial members are presumed lost, and later return.
+ */
 class RecoveredClusterTest {
 
     private final VirtualTime time = new VirtualTime();

@@ -14,17 +14,15 @@ public final class Input {
     private final int end;
     private int position;
 
-    /** Reads a part of an array. */
     public Input(byte[] bytes, int offset, int length) {
         this(ByteBuffer.wrap(bytes, offset, length));
     }
 
-    /** Reads all of an array. */
     public Input(byte[] bytes) {
         this(bytes, 0, bytes.length);
     }
 
-    /** Reads what remains of a big-endian buffer, whose position stays where it is. */
+    /** Reads the remaining bytes of a big-endian buffer, without changing the buffer's position. */
     public Input(ByteBuffer buffer) {
         if (buffer.order() != ByteOrder.BIG_ENDIAN) {
             throw new IllegalArgumentException("the buffer is not big-endian");
@@ -38,16 +36,15 @@ public final class Input {
         if (bytes < 0 || bytes > end - position) {
             throw new MalformedException(
                     Integer.toUnsignedLong(bytes)
-                            + " bytes are wanted where "
+                            + " bytes are required, but only "
                             + (end - position)
-                            + " are left");
+                            + " remain");
         }
         int from = position;
         position += bytes;
         return from;
     }
 
-    /** How many bytes are left. */
     public int remaining() {
         return end - position;
     }
@@ -73,8 +70,8 @@ public final class Input {
     }
 
     /**
-     * Reads an unsigned number that was written as {@link Output#varint}; any but its shortest form
-     * is rejected.
+     * Reads an unsigned number written by {@link Output#varint}. Only the shortest encoding is
+     * accepted.
      */
     public long varint() throws MalformedException {
         long value = 0;
@@ -90,49 +87,45 @@ public final class Input {
                 return value;
             }
         }
-        throw new MalformedException(
-                "a number of variable length is not in its shortest form, or has over 64 bits");
+        throw new MalformedException("varint is not in its shortest form, or exceeds 64 bits");
     }
 
     /**
-     * Reads how many things follow.
+     * Reads the number of elements that follow.
      *
-     * @param minBytesEach how many bytes each takes at least, so that a count which lies is found
-     *     out before anything is allocated for it
+     * @param minBytesEach the minimum size of an element, used to reject an impossible count before
+     *     anything is allocated
      */
     public int count(int minBytesEach) throws MalformedException {
         long count = varint();
         if (count < 0 || count > remaining() / minBytesEach) {
             throw new MalformedException(
                     Long.toUnsignedString(count)
-                            + " things are announced where "
+                            + " elements cannot fit in the remaining "
                             + remaining()
-                            + " bytes are left");
+                            + " bytes");
         }
         return (int) count;
     }
 
-    /** Reads so many bytes. */
     public byte[] bytes(int length) throws MalformedException {
         byte[] bytes = new byte[length < 0 || length > remaining() ? 0 : length];
         buffer.get(advance(length), bytes);
         return bytes;
     }
 
-    /** Reads so many bytes without a copy: they are good for as long as the input's are. */
+    /** Returns a view of the next bytes, which is valid as long as the underlying buffer is. */
     public ByteBuffer slice(int length) throws MalformedException {
         return buffer.slice(advance(length), length);
     }
 
-    /** Reads a text as {@link Output#text} wrote it. */
+    /** Reads a string written by {@link Output#text}. */
     public String text() throws MalformedException {
         int length = count(1);
         return length == 0 ? "" : new String(bytes(length), StandardCharsets.UTF_8);
     }
 
-    /**
-     * Goes over so many bytes; fewer than none, as a length that lies may ask for, are rejected.
-     */
+    /** Skips bytes. A negative length, which corrupt input can produce, is rejected. */
     public void skip(int length) throws MalformedException {
         advance(length);
     }

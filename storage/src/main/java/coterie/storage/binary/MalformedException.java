@@ -8,7 +8,9 @@ public final class MalformedException extends Exception {
 
     private static final long serialVersionUID = 1L;
 
-    /** One with a message for operators. */
+    /**
+     * @param message a description of the problem for operators
+     */
     public MalformedException(String message) {
         super(message, null, false, false);
     }

@@ -22,12 +22,13 @@ public final class Output {
     private byte[] array;
     private int size;
 
-    /** One with room for some hundred bytes to begin with. */
     public Output() {
         this(256);
     }
 
-    /** One with room for so many bytes before it grows. */
+    /**
+     * @param capacityBytes the initial capacity
+     */
     public Output(int capacityBytes) {
         array = new byte[Math.max(MIN_CAPACITY, capacityBytes)];
     }
@@ -70,10 +71,7 @@ public final class Output {
         size += Long.BYTES;
     }
 
-    /**
-     * Writes an unsigned number in as few bytes as it needs, 7 bits each, the lowest first
-     * (LEB128).
-     */
+    /** Writes an unsigned LEB128 number: 7 bits per byte, least significant first. */
     public void varint(long value) {
         ensureCapacity(MAX_VARINT_BYTES);
         long remainingBits = value;
@@ -84,21 +82,20 @@ public final class Output {
         array[size++] = (byte) remainingBits;
     }
 
-    /** Writes the bytes as they are. */
+    /** Writes the bytes without a length prefix. */
     public void bytes(byte[] bytes) {
         ensureCapacity(bytes.length);
         System.arraycopy(bytes, 0, array, size, bytes.length);
         size += bytes.length;
     }
 
-    /** Writes so many zero bytes. */
     public void zeros(int count) {
         ensureCapacity(count);
         Arrays.fill(array, size, size + count, (byte) 0);
         size += count;
     }
 
-    /** Writes the text in UTF-8, with its length before it. */
+    /** Writes a length-prefixed UTF-8 string. */
     public void text(String text) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
         varint(utf8.length);
@@ -113,13 +110,14 @@ public final class Output {
         INT.set(array, offset, value);
     }
 
-    /** How many bytes were written. */
+    /** Returns the number of bytes written. */
     public int size() {
         return size;
     }
 
     /**
-     * The bytes written stand at its beginning. It is this writer's own: good until the next call.
+     * Returns the internal array, whose first {@link #size} bytes are the output. It is valid until
+     * the next write.
      */
     public byte[] array() {
         return array;
@@ -130,7 +128,7 @@ public final class Output {
         return Arrays.copyOf(array, size);
     }
 
-    /** Begins again and keeps the room. */
+    /** Discards the output, and keeps the array for reuse. */
     public void clear() {
         size = 0;
     }

@@ -1,4 +1,6 @@
-/** The reader and writer of numbers, texts and bytes on which all binary formats are built. */
+/**
+ * The primitives for reading and writing numbers, strings and bytes, which all binary formats use.
+ */
 @NullMarked
 package coterie.storage.binary;
 

@@ -31,11 +31,11 @@ public final class ChangeCodec {
         return new ChangePosition(in.u64(), decodeSequenceNumber(in));
     }
 
-    /** Reads the number of a position. */
     public static long decodeSequenceNumber(Input in) throws MalformedException {
         long number = in.varint();
         if (number < 0) {
-            throw new MalformedException("a position of " + Long.toUnsignedString(number));
+            throw new MalformedException(
+                    "sequence number is out of range: " + Long.toUnsignedString(number));
         }
         return number;
     }

@@ -10,21 +10,20 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Encodes and decodes a hint, in format 1, and its row in the hint order index.
+ * Encodes and decodes a hint, in format 1, and its row in the index that orders hints by age.
  *
  * <pre>
  * u8      format, 1
- * u32     CRC-32C of the header, its length included
- * varint  length of the header, so that an older reader skips fields to come
- *   u8    flags: 1 counted
- *   u64   since, in milliseconds since 1970
- *   u64   order
- * …       the record, with a checksum of its own ({@link RecordCodec})
+ * u32     CRC-32C of the header, including its length
+ * varint  header length, so that older readers can skip new fields
+ *   u8      flags: 1 = counts towards a write quorum
+ *   u64     creation time, in milliseconds since 1970
+ *   u64     order number
+ * …       the record, with its own checksum ({@link RecordCodec})
  * </pre>
  */
 public final class HintCodec {
 
-    /** The format that is written. */
     public static final int FORMAT = 1;
 
     private static final int CHECKSUM_OFFSET = 1;
@@ -61,16 +60,17 @@ public final class HintCodec {
     }
 
     /**
-     * Reads what remains of a big-endian buffer, heap or mapped. The hint shares nothing with it.
+     * Decodes the remaining bytes of a big-endian heap or mapped buffer. The result does not
+     * reference the buffer.
      *
-     * @throws MalformedException if a checksum is wrong, the format is not this one, or nothing can
-     *     have written it
+     * @throws MalformedException if a checksum is wrong, the format is unknown, or the contents are
+     *     invalid
      */
     public static Hint decode(ByteBuffer buffer) throws MalformedException {
         Input in = new Input(buffer);
         int format = in.u8();
         if (format != FORMAT) {
-            throw new MalformedException("a hint of the unknown format " + format);
+            throw new MalformedException("hint has unknown format " + format);
         }
         int expectedChecksum = in.u32();
         int headerBytes = in.count(1);
@@ -81,7 +81,7 @@ public final class HintCodec {
         checksum.update(
                 buffer.slice(start + CHECKSUMMED_START, headerEnd - start - CHECKSUMMED_START));
         if ((int) checksum.getValue() != expectedChecksum) {
-            throw new MalformedException("a hint with a wrong checksum");
+            throw new MalformedException("hint has a wrong checksum");
         }
         int flags = in.u8();
         long createdAtMillis = in.u64();
@@ -89,19 +89,22 @@ public final class HintCodec {
         in.skip(in.remaining() - recordBytes);
         StoredRecord record = RecordCodec.decode(buffer.slice(headerEnd, recordBytes));
         if (order < 1) {
-            throw new MalformedException("a hint of order " + order);
+            throw new MalformedException("hint order number must be positive, but is " + order);
         }
         return new Hint(record, (flags & COUNTS_TOWARDS_QUORUM_FLAG) != 0, createdAtMillis, order);
     }
 
-    /** Writes a row in the order of hints: u64 since, u64 weight, then the key with its hash. */
+    /**
+     * Writes a row of the order index: u64 creation time, u64 accounted size, then the key with its
+     * hash.
+     */
     public static void encode(Output out, OrderIndexRow row) {
         out.u64(row.createdAtMillis());
         out.u64(row.accountedBytes());
         KeyCodec.encodeHashed(out, row.key());
     }
 
-    /** Reads a row in the order of hints. */
+    /** Reads a row of the order index. */
     public static OrderIndexRow decodeRow(ByteBuffer row) throws MalformedException {
         Input in = new Input(row);
         long createdAtMillis = in.u64();

@@ -20,16 +20,15 @@ import java.util.Arrays;
  */
 public final class KeyCodec {
 
-    /** The length of the longest of a record. */
+    /** The maximum length of a record's table key. */
     public static final int MAX_BYTES =
             Short.BYTES + Long.BYTES + Key.MAX_BUCKET_LENGTH + 1 + Key.MAX_KEY_BYTES;
 
-    /** The length of the longest of a hint. */
+    /** The maximum length of a hint's table key. */
     public static final int MAX_HINT_BYTES = MAX_BYTES - Short.BYTES + NodeId.MAX_LENGTH + 1;
 
     private KeyCodec() {}
 
-    /** The key of a record in a table. */
     public static byte[] recordKey(PartitionId partition, Key key) {
         int length = Short.BYTES + Long.BYTES + key.bucket().length() + 1 + key.bytes().length;
         Output out = new Output(length);
@@ -37,29 +36,25 @@ public final class KeyCodec {
         return out.toBytes();
     }
 
-    /** Writes the key of a record. */
     public static void encodeRecordKey(Output out, PartitionId partition, Key key) {
         out.u16(partition.value());
         encodeHashed(out, key);
     }
 
-    /** Writes a key with its hash before it. */
+    /** Writes the key's hash, followed by the key. */
     static void encodeHashed(Output out, Key key) {
         out.u64(key.hash());
         encodeBucketAndKey(out, key.bucket(), key.bytes());
     }
 
-    /** The key in the listing index of the record that has this key: the same without its hash. */
+    /** Converts a record's table key to its key in the listing index, by removing the hash. */
     public static byte[] listingKeyOf(byte[] recordKey) {
         byte[] listingKey = Arrays.copyOfRange(recordKey, Long.BYTES, recordKey.length);
         System.arraycopy(recordKey, 0, listingKey, 0, Short.BYTES);
         return listingKey;
     }
 
-    /**
-     * Writes the key of an entry in the listing index; an empty key stands before all of the
-     * bucket.
-     */
+    /** Writes a key of the listing index. An empty key sorts before all keys of the bucket. */
     public static void encodeListingKey(
             Output out, PartitionId partition, String bucket, byte[] key) {
         out.u16(partition.value());
@@ -67,15 +62,15 @@ public final class KeyCodec {
     }
 
     /**
-     * Writes the key of a hint: those of a target stand together, in the order of (key hash,
-     * bucket, key). A zero byte ends the target's name, which never holds one.
+     * Writes a hint's table key, which sorts by (target node, key hash, bucket, key). A zero byte
+     * terminates the node id, which never contains one.
      */
     public static void encodeHintKey(Output out, NodeId target, Key key) {
         encodeTarget(out, target);
         encodeHashed(out, key);
     }
 
-    /** Reads the hint's own key out of that. */
+    /** Extracts the bucket and key from a hint's table key. */
     public static Key decodeHintKey(ByteBuffer hintKey) throws MalformedException {
         Input in = new Input(hintKey);
         decodeTarget(in);
@@ -83,22 +78,22 @@ public final class KeyCodec {
     }
 
     /**
-     * Writes the key of a row in the order of hints.
+     * Writes a key of the hint order index.
      *
-     * @param order the hint's order number, or 0 to stand before all of the target
+     * @param order the hint's order number, or 0 to sort before all hints for the target
      */
     public static void encodeHintOrderKey(Output out, NodeId target, long order) {
         encodeTarget(out, target);
         out.u64(order);
     }
 
-    /** Writes with what all keys of a target's hints begin. */
+    /** Writes the prefix that all hint keys for the target node share. */
     public static void encodeTarget(Output out, NodeId target) {
         out.bytes(target.value().getBytes(StandardCharsets.US_ASCII));
         out.u8(0);
     }
 
-    /** Reads a target's name, and the zero byte that ends it. */
+    /** Reads a zero-terminated node id. */
     public static NodeId decodeTarget(Input in) throws MalformedException {
         StringBuilder name = new StringBuilder(NodeId.MAX_LENGTH);
         for (int c = in.u8(); c != 0; c = in.u8()) {
@@ -117,24 +112,22 @@ public final class KeyCodec {
         out.bytes(key);
     }
 
-    /** Reads the key of a record. */
     public static Key decodeRecordKey(ByteBuffer recordKey) throws MalformedException {
         Input in = new Input(recordKey);
         in.u16();
         return decodeHashed(in);
     }
 
-    /** Reads a key with its hash before it, to the end. */
+    /** Reads a hash and a key, consuming the rest of the input. */
     static Key decodeHashed(Input in) throws MalformedException {
         long hash = in.u64();
         Key key = decodeBucketAndKey(in);
         if (key.hash() != hash) {
-            throw new MalformedException("the hash of " + key + " is not that of its record's key");
+            throw new MalformedException("the hash of " + key + " does not match the stored hash");
         }
         return key;
     }
 
-    /** Reads the key of an entry in the listing index. */
     public static Key decodeListingKey(ByteBuffer listingKey) throws MalformedException {
         Input in = new Input(listingKey);
         in.u16();

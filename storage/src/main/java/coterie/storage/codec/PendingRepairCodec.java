@@ -11,8 +11,8 @@ import java.nio.ByteBuffer;
 
 /**
  * Encodes and decodes a pending repair. The key is u16 partition, u8 reason (0 for a missed hint, 1
- * for an empty start), the peer's name and a zero byte. The value is the u64 number of the last
- * commit that recorded the repair.
+ * for a possible local data loss), the peer's name and a zero byte. The value is the u64 number of
+ * the last commit that recorded the repair.
  */
 public final class PendingRepairCodec {
 
@@ -39,7 +39,8 @@ public final class PendingRepairCodec {
         int reason = in.u8();
         NodeId peer = KeyCodec.decodeTarget(in);
         if (partition >= Partitioner.MAX_PARTITIONS || in.remaining() > 0) {
-            throw new MalformedException("something owed in partition " + partition);
+            throw new MalformedException(
+                    "pending repair key has trailing bytes or an invalid partition: " + partition);
         }
         return new PendingRepair(
                 PartitionId.of(partition),
@@ -47,7 +48,8 @@ public final class PendingRepairCodec {
                 switch (reason) {
                     case MISSED_HINT -> PendingRepair.Reason.MISSED_HINT;
                     case POSSIBLE_DATA_LOSS -> PendingRepair.Reason.POSSIBLE_DATA_LOSS;
-                    default -> throw new MalformedException("owed for the reason " + reason);
+                    default ->
+                            throw new MalformedException("unknown pending repair reason " + reason);
                 });
     }
 }

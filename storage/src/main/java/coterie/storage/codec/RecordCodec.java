@@ -16,16 +16,15 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * u8      format, 1
  * u32     CRC-32C of all that follows
- * varint  length of the header, so that an older reader skips fields to come
- *   u8    flags: 1 verified, 2 an actor follows
- *   u8    copies
- *   u64, varint  the actor's incarnation and birth
+ * varint  header length, so that older readers can skip new fields
+ *   u8           flags: 1 = verified, 2 = has an actor
+ *   u8           replica count
+ *   u64, varint  the actor's incarnation and first counter, if present
  * …       the siblings ({@link VersionCodec})
  * </pre>
  */
 public final class RecordCodec {
 
-    /** The format that is written. */
     public static final int FORMAT = 1;
 
     private static final int CHECKSUM_OFFSET = 1;
@@ -35,7 +34,6 @@ public final class RecordCodec {
 
     private RecordCodec() {}
 
-    /** Writes the record. */
     public static void encode(Output out, StoredRecord record) {
         int start = out.size();
         out.u8(FORMAT);
@@ -60,21 +58,21 @@ public final class RecordCodec {
     }
 
     /**
-     * Reads what remains of a big-endian buffer, heap or mapped, whose position is the same after
-     * it as before. The record shares nothing with the buffer.
+     * Decodes the remaining bytes of a big-endian heap or mapped buffer, and leaves its position
+     * unchanged. The result does not reference the buffer.
      *
-     * @throws MalformedException if the checksum is wrong, the format is not this one, or nothing
-     *     can have written it
+     * @throws MalformedException if the checksum is wrong, the format is unknown, or the contents
+     *     are invalid
      */
     public static StoredRecord decode(ByteBuffer buffer) throws MalformedException {
         Input in = new Input(buffer);
         int format = in.u8();
         if (format != FORMAT) {
-            throw new MalformedException("a record of the unknown format " + format);
+            throw new MalformedException("record has unknown format " + format);
         }
         int expectedChecksum = in.u32();
         if (checksum(buffer) != expectedChecksum) {
-            throw new MalformedException("a record with a wrong checksum");
+            throw new MalformedException("record has a wrong checksum");
         }
         int headerBytes = in.count(1);
         int bodyBytes = in.remaining() - headerBytes;
@@ -87,16 +85,16 @@ public final class RecordCodec {
                 || replicaCount > StoredRecord.MAX_REPLICA_COUNT
                 || in.remaining() > 0) {
             throw new MalformedException(
-                    "a record of "
+                    "record has an invalid replica count ("
                             + replicaCount
-                            + " copies with "
+                            + ") or trailing bytes ("
                             + in.remaining()
-                            + " bytes too many");
+                            + ")");
         }
         return new StoredRecord(siblings, replicaCount, actor, (flags & VERIFIED) != 0);
     }
 
-    /** Of what follows the checksum's own field, without a second buffer over the same bytes. */
+    /** Checksums the bytes after the checksum field, without allocating a slice of the buffer. */
     private static int checksum(ByteBuffer buffer) {
         int start = buffer.position();
         CRC32C checksum = new CRC32C();
@@ -109,7 +107,8 @@ public final class RecordCodec {
         long incarnation = header.u64();
         long firstCounter = header.varint();
         if (firstCounter < 1) {
-            throw new MalformedException("a birth of " + firstCounter);
+            throw new MalformedException(
+                    "an actor's first counter must be positive, but is " + firstCounter);
         }
         return new Actor(incarnation, firstCounter);
     }

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Encodes and decodes a cell, in format 1.
+ * Encodes and decodes a checksummed value, such as a row of the register table, in format 1.
  *
  * <pre>
  * u8      format, 1
@@ -16,14 +16,12 @@ import java.util.zip.CRC32C;
  */
 public final class RegisterRowCodec {
 
-    /** The format that is written. */
     public static final int FORMAT = 1;
 
     private static final int HEADER_BYTES = 1 + Integer.BYTES;
 
     private RegisterRowCodec() {}
 
-    /** The bytes of a cell that holds this. */
     public static byte[] encode(byte[] content) {
         CRC32C checksum = new CRC32C();
         checksum.update(content);
@@ -35,23 +33,23 @@ public final class RegisterRowCodec {
     }
 
     /**
-     * Reads what remains of a big-endian buffer, heap or mapped. The content shares nothing with
-     * it.
+     * Decodes the remaining bytes of a big-endian heap or mapped buffer, and returns a copy of the
+     * content.
      *
-     * @throws MalformedException if the checksum is wrong or the format is not this one
+     * @throws MalformedException if the checksum is wrong or the format is unknown
      */
     public static byte[] decode(ByteBuffer buffer) throws MalformedException {
         Input in = new Input(buffer);
         int format = in.u8();
         if (format != FORMAT) {
-            throw new MalformedException("a cell of the unknown format " + format);
+            throw new MalformedException("row has unknown format " + format);
         }
         int expectedChecksum = in.u32();
         byte[] content = in.bytes(in.remaining());
         CRC32C checksum = new CRC32C();
         checksum.update(content);
         if ((int) checksum.getValue() != expectedChecksum) {
-            throw new MalformedException("a cell with a wrong checksum");
+            throw new MalformedException("row has a wrong checksum");
         }
         return content;
     }

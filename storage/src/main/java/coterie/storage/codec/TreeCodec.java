@@ -15,23 +15,22 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Encodes and decodes a partition's Merkle trees as they are saved, in format 1. Only the leaves
- * are stored, because the inner nodes are their sums.
+ * Encodes and decodes a partition's saved Merkle trees, in format 1. There is one tree for each
+ * replica count. Only the leaves are stored, because the inner nodes are their sums.
  *
  * <pre>
  * u8      format, 1
  * u32     CRC-32C of all that follows
- * u64     the number of the commit after which the trees were as they are here
- * varint  leaves of a tree
- * varint  runs of leaves that are not trusted
- *   varint, varint   leaves from the last run's end to this one; leaves in it
- * varint  leaves that are the sum of something, by copies, then by leaf
- *   u8, varint, u64, u64   copies, leaf, digest
+ * u64     number of the commit that the trees reflect
+ * varint  number of leaves in each tree
+ * varint  number of runs of untrusted leaves, then for each run:
+ *   varint, varint        distance from the end of the previous run, length
+ * varint  number of non-empty leaves, then for each, by replica count and index:
+ *   u8, varint, u64, u64  replica count, leaf index, digest
  * </pre>
  */
 public final class TreeCodec {
 
-    /** The format that is written. */
     public static final int FORMAT = 1;
 
     private static final int CHECKSUM_OFFSET = 1;
@@ -87,16 +86,16 @@ public final class TreeCodec {
     }
 
     /**
-     * Reads what remains of a big-endian buffer, whose position stays where it is.
+     * Decodes the remaining bytes of a big-endian buffer, and leaves its position unchanged.
      *
-     * @throws MalformedException if the checksum is wrong, the format is not this one, or nothing
-     *     can have written it
+     * @throws MalformedException if the checksum is wrong, the format is unknown, or the contents
+     *     are invalid
      */
     public static TreesAtCommit decode(ByteBuffer buffer) throws MalformedException {
         Input in = new Input(buffer);
         int format = in.u8();
         if (format != FORMAT) {
-            throw new MalformedException("trees of the unknown format " + format);
+            throw new MalformedException("saved Merkle trees have unknown format " + format);
         }
         int expectedChecksum = in.u32();
         CRC32C checksum = new CRC32C();
@@ -105,14 +104,15 @@ public final class TreeCodec {
                         buffer.position() + CHECKSUMMED_START,
                         buffer.remaining() - CHECKSUMMED_START));
         if ((int) checksum.getValue() != expectedChecksum) {
-            throw new MalformedException("trees with a wrong checksum");
+            throw new MalformedException("saved Merkle trees have a wrong checksum");
         }
         long commit = in.u64();
         int leafCount = requireAtMost(TreeShape.MAX_LEAVES, in.varint());
         BitSet untrusted = decodeRuns(in, leafCount);
         List<LeafDigest> digests = decodeLeaves(in, leafCount, untrusted);
         if (in.remaining() > 0) {
-            throw new MalformedException("trees with " + in.remaining() + " bytes too many");
+            throw new MalformedException(
+                    "saved Merkle trees have " + in.remaining() + " trailing bytes");
         }
         return new TreesAtCommit(commit, new TreeSnapshot(leafCount, untrusted, digests));
     }
@@ -120,7 +120,9 @@ public final class TreeCodec {
     private static int requireAtMost(int max, long number) throws MalformedException {
         if (number < 0 || number > max) {
             throw new MalformedException(
-                    Long.toUnsignedString(number) + " where there are " + max + " leaves");
+                    Long.toUnsignedString(number)
+                            + " exceeds the maximum leaf index or count of "
+                            + max);
         }
         return (int) number;
     }
@@ -132,7 +134,8 @@ public final class TreeCodec {
             int first = end + requireAtMost(leafCount - end, in.varint());
             int length = requireAtMost(leafCount - first, in.varint());
             if (length == 0 || (first == end && end > 0)) {
-                throw new MalformedException("a run of leaves that is none of its own");
+                throw new MalformedException(
+                        "a run of untrusted leaves is empty or adjacent to the previous run");
             }
             end = first + length;
             set.set(first, end);
@@ -157,7 +160,8 @@ public final class TreeCodec {
                             && !untrusted.get(leaf)
                             && !digest.isNone();
             if (!isValid) {
-                throw new MalformedException("leaf " + leaf + " of the tree of " + replicaCount);
+                throw new MalformedException(
+                        "invalid leaf " + leaf + " in the tree for replica count " + replicaCount);
             }
             digests.add(new LeafDigest(replicaCount, leaf, digest));
             previousSortKey = sortKey;

@@ -20,9 +20,9 @@ import java.util.List;
  * Encodes and decodes causal contexts, values and siblings, in version 1.
  *
  * <p>Each actor of a context is written once, in a table that everything else refers to. Counters
- * are written as offsets from the actor's birth. The encoding is canonical: equal objects have
- * equal bytes, and other encodings are rejected. The enclosing record or message carries the format
- * version.
+ * are written as offsets from the actor's first counter. The encoding is canonical: equal objects
+ * have equal bytes, and other encodings are rejected. The enclosing record or message carries the
+ * format version.
  */
 public final class VersionCodec {
 
@@ -104,7 +104,8 @@ public final class VersionCodec {
             long incarnation = in.u64();
             long firstCounter = in.varint();
             if (firstCounter < 1) {
-                throw new MalformedException("a birth of " + firstCounter);
+                throw new MalformedException(
+                        "an actor's first counter must be positive, but is " + firstCounter);
             }
             Actor actor = new Actor(incarnation, firstCounter);
             if (i > 0 && actors.getLast().compareTo(actor) >= 0) {
@@ -129,11 +130,14 @@ public final class VersionCodec {
         long counterOffset = in.varint();
         if (index < 0 || index >= actors.size()) {
             throw new MalformedException(
-                    "actor " + Long.toUnsignedString(index) + " of " + actors.size());
+                    "actor index "
+                            + Long.toUnsignedString(index)
+                            + " is out of range for table size "
+                            + actors.size());
         }
         Actor actor = actors.get((int) index);
         if (counterOffset < 0 || counterOffset > Long.MAX_VALUE - actor.firstCounter()) {
-            throw new MalformedException("a counter beyond 63 bits");
+            throw new MalformedException("a dot's counter exceeds 63 bits");
         }
         return new Dot(actor, actor.firstCounter() + counterOffset);
     }
@@ -167,14 +171,14 @@ public final class VersionCodec {
                         ? SiblingsDelta.PLACEHOLDER.expiringAt(expiresAtMillis)
                         : new Content(contentType, in.bytes(length), expiresAtMillis);
             }
-            default -> throw new MalformedException("a value of the unknown kind " + kind);
+            default -> throw new MalformedException("value has unknown kind " + kind);
         };
     }
 
     private static long decodeExpiry(Input in) throws MalformedException {
         long millis = in.u64();
         if (millis < 0 || millis > Value.MAX_EXPIRY_MILLIS) {
-            throw new MalformedException("an expiry time of " + millis + " ms");
+            throw new MalformedException("expiry time is out of range: " + millis + " ms");
         }
         return millis;
     }

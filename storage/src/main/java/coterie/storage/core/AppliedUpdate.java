@@ -26,7 +26,7 @@ sealed interface AppliedUpdate {
     record AwaitingCommit(UpdateListener listener, Change change) implements AppliedUpdate {}
 
     /**
-     * A cell update has read or changed cells, and is waiting for the sync.
+     * An update has read or changed register rows, and is waiting for the sync.
      *
      * @param result the update's result
      */
@@ -36,7 +36,10 @@ sealed interface AppliedUpdate {
         }
     }
 
-    /** Shows the record to whoever waits for the commit, and tells the others how they ended. */
+    /**
+     * Before the commit, passes each new record to its listener, and reports the outcomes of
+     * updates that finished early.
+     */
     static void notifyApplied(List<AppliedUpdate> batch) {
         forEach(
                 batch,
@@ -49,7 +52,7 @@ sealed interface AppliedUpdate {
                 });
     }
 
-    /** Tells those who do not wait for the commit how they ended, without showing anything. */
+    /** Reports only the outcomes of updates that finished early, and exposes no new records. */
     static void notifyFinishedEarly(List<AppliedUpdate> batch) {
         forEach(
                 batch,
@@ -60,7 +63,7 @@ sealed interface AppliedUpdate {
                 });
     }
 
-    /** Tells those who waited for the commit that what they changed is durable. */
+    /** Notifies the waiting listeners that their updates are durable. */
     static void complete(List<AppliedUpdate> batch) {
         forEach(
                 batch,
@@ -74,7 +77,7 @@ sealed interface AppliedUpdate {
                 });
     }
 
-    /** Tells those who waited for the commit that it failed. */
+    /** Notifies the waiting listeners that the commit failed. */
     static void fail(List<AppliedUpdate> batch, UpdateOutcome outcome) {
         forEach(
                 batch,
@@ -87,24 +90,29 @@ sealed interface AppliedUpdate {
                 });
     }
 
-    /** Whether {@link #notifyApplied} has anything to tell its listener. */
+    /** Whether this update's listener needs {@link #notifyApplied} to be called. */
     default boolean needsEarlyNotification() {
         return this instanceof FinishedEarly
                 || (this instanceof AwaitingCommit awaiting
                         && awaiting.listener().needsOnApplied());
     }
 
-    /** Whether anybody waits for the commit. */
     default boolean isWaitingForCommit() {
         return !(this instanceof FinishedEarly);
     }
 
-    /** Whether it is not acknowledged before its sync, whatever the engine's durability. */
+    /**
+     * Whether the update must be synced before it is acknowledged, regardless of the durability
+     * setting.
+     */
     default boolean needsSync() {
         return this instanceof AwaitingSync;
     }
 
-    /** Calls each, whatever one of them throws; what the first threw is thrown in the end. */
+    /**
+     * Runs the action for every update even if some calls throw, and then rethrows the first
+     * exception.
+     */
     private static void forEach(List<AppliedUpdate> batch, Consumer<AppliedUpdate> action) {
         RuntimeException firstException = null;
         for (AppliedUpdate applied : batch) {

@@ -60,10 +60,16 @@ final class Applier {
     private @Nullable SideTableTransaction sideTransaction;
     private @Nullable ChangeIndex changeIndex;
 
-    /** Spares all other buckets a look at the change index. Replaced, never modified. */
+    /**
+     * The buckets that have a change index, so that writes to other buckets can skip it.
+     * Copy-on-write.
+     */
     private volatile SortedSet<String> indexedBuckets;
 
-    /** Of records that wait for the sync with their listeners, and not in the group. */
+    /**
+     * The size of the records that pending listeners keep in memory until the sync, and that {@code
+     * group.bytes()} does not count.
+     */
     private long retainedBytes;
 
     Applier(
@@ -83,13 +89,15 @@ final class Applier {
     }
 
     /**
-     * Applies a batch, or as much of it as fills a group. A small update of a large record holds
-     * that record whole, and the queue knows only the update's size.
+     * Applies updates until the batch ends or the group is full. The queue cannot enforce this
+     * limit, because it knows only an update's size, and a small update of a large record keeps the
+     * entire record in memory.
      *
-     * @param unsyncedGroup what is applied and not yet synced; it takes up the batch
-     * @param syncedOverlays what is synced, and lies over LMDB
-     * @param syncedSummary the side tables summed up, as far as they are synced
-     * @param space what there is room for
+     * @param unsyncedGroup the applied but unsynced updates, to which this batch is added
+     * @param syncedOverlays the synced rows that are not yet in LMDB
+     * @param syncedSummary the synced summary of the side tables (hints, pending repairs and
+     *     indexes)
+     * @param space which kinds of update have enough disk space
      */
     AppliedBatch apply(
             List<Work> batch,
@@ -166,7 +174,7 @@ final class Applier {
         return transaction;
     }
 
-    /** Decides on all steps first: nothing is changed where one of them is rejected. */
+    /** Stages all steps before it applies any, so that nothing changes if one is rejected. */
     private void apply(
             QueuedCommit pending,
             boolean hasSpace,
@@ -187,7 +195,10 @@ final class Applier {
         }
     }
 
-    /** The group holds no record that stays as it is, and of a hint only the last bytes. */
+    /**
+     * The group's size excludes unchanged records, and includes only the latest encoded version of
+     * a hint.
+     */
     private static long bytesRetainedOutsideGroup(Slot slot, Change change) {
         if (change instanceof Change.Unchanged keep) {
             return keep.record().siblings().sizeBytes();
@@ -250,12 +261,15 @@ final class Applier {
         return changeIndex;
     }
 
-    /** See {@link coterie.storage.StorageEngine#indexedBuckets}. From any thread. */
+    /** See {@link coterie.storage.StorageEngine#indexedBuckets}. Thread-safe. */
     SortedSet<String> indexedBuckets() {
         return Collections.unmodifiableSortedSet(indexedBuckets);
     }
 
-    /** Returns why nothing is to be changed, or null. */
+    /**
+     * Adds each step's change to {@code stagedChanges}. Returns the first rejection, or null if all
+     * steps are accepted.
+     */
     private @Nullable UpdateOutcome stageSteps(
             List<CommitStep> steps,
             boolean hasSpace,
@@ -400,7 +414,8 @@ final class Applier {
             StoredRecord record,
             RecordLookup current,
             ReadView snapshot) {
-        // A listing shows whatever a point read has found, so the record comes last.
+        // Add the listing entry before the record, so that any key that a point read finds also
+        // appears in listings.
         if (!(current instanceof RecordLookup.Found)) {
             group.setListed(KeyCodec.listingKeyOf(recordKey), true);
         }

@@ -42,7 +42,7 @@ final class BackgroundReader {
         this.runtime = runtime;
     }
 
-    /** Always responds, with null if nothing could be read. */
+    /** Always calls the listener, with null if the page could not be read. */
     <P> void scan(
             TableScan<P> scan,
             SideTableReader.UnreadableHintListener onCorruptHint,
@@ -75,7 +75,10 @@ final class BackgroundReader {
         return null;
     }
 
-    /** A key that moved during the walk could be missed at both of its positions. */
+    /**
+     * Must run atomically with respect to commits. Otherwise a key that moves within the index
+     * could be missed at both positions.
+     */
     private ChangeScan.@Nullable Result readChanges(ChangeScan scan) {
         long sequence = dotSequence.state().sequence();
         OverlayStack overlays = buffers.syncedOverlays();
@@ -85,7 +88,10 @@ final class BackgroundReader {
         }
     }
 
-    /** The partition's cell says whether the others are complete, so it must not be newer. */
+    /**
+     * Reads the partition-wide row first. It records whether the keys' rows are complete, so it
+     * must not be newer than they are.
+     */
     private RegisterListing.Result readRegisterRange(RangeScan.OfRegisters scan) {
         RegisterRow partitionRow;
         OverlayStack overlays = buffers.syncedOverlays();
@@ -101,7 +107,7 @@ final class BackgroundReader {
         }
     }
 
-    @SuppressWarnings("unchecked") // each scan declares the result that it gets
+    @SuppressWarnings("unchecked") // each scan type declares its result type
     private <P> @Nullable P readPage(
             TableScan<P> scan, SideTableReader.UnreadableHintListener onCorruptHint) {
         if (scan instanceof RangeScan.OfRegisters registerScan) {
@@ -115,7 +121,8 @@ final class BackgroundReader {
                 && (changes == null || changeScan.filter().forRegisters())) {
             return (P) changes;
         }
-        // Records show what reads show. The other tables show only what is synced.
+        // Scans of records see the same data as point reads. Scans of other tables see only synced
+        // data.
         OverlayStack overlays =
                 scan instanceof Scan
                                 || scan instanceof Listing

@@ -23,14 +23,18 @@ final class BucketNames {
         this.buffers = buffers;
     }
 
-    /** Those of records, or of cells that are listed. */
+    /**
+     * Returns the buckets of strong keys if {@code forRegisters} is true, and otherwise those of
+     * ordinary keys.
+     */
     SortedSet<String> list(boolean forRegisters) throws MalformedException {
         ShardTable index = forRegisters ? ShardTable.REGISTER_LISTING : ShardTable.LISTING;
         SortedSet<String> buckets = new TreeSet<>();
         for (byte[] row = ceilingKey(index, new byte[1]); row != null; ) {
             String bucket = KeyCodec.decodeListingKey(ByteBuffer.wrap(row)).bucket();
             buckets.add(bucket);
-            // A zero ends the bucket's name, so a one there stands behind all of its keys.
+            // Byte 0 terminates the bucket name, so replacing it with 1 skips all keys of the
+            // bucket.
             byte[] afterBucket = Arrays.copyOf(row, Short.BYTES + bucket.length() + 1);
             afterBucket[afterBucket.length - 1] = 1;
             row = ceilingKey(index, afterBucket);
@@ -38,7 +42,7 @@ final class BucketNames {
         return buckets;
     }
 
-    /** The first listing key from there on, or null. */
+    /** Returns the first listing key at or after {@code from}, or null. */
     private byte @Nullable [] ceilingKey(ShardTable index, byte[] from) {
         OverlayStack overlays = buffers.syncedOverlays();
         try (ReadView view = tables.scanView().open();

@@ -5,7 +5,6 @@ public final class ClosedStoreException extends IllegalStateException {
 
     private static final long serialVersionUID = 1L;
 
-    /** Thrown by whoever is asked for a view. */
     public ClosedStoreException() {
         super("the store is closed");
     }

@@ -15,17 +15,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Replays the unflushed part of the commit log into the tables when a shard opens. Each logged row
- * is the complete state of its key, or follows one that is, so replay is idempotent, and a crash
- * during replay only repeats work. The rows are buffered in a memtable as they were originally, so
- * that a page is written once for all updates to its keys.
+ * is either its key's complete state or a delta on an earlier logged row, so replay is idempotent,
+ * and a crash during replay only repeats work. The rows are buffered in a memtable, so that a page
+ * is written once for all updates to its keys.
  *
  * <p>An acknowledged entry that cannot be read is corruption. The shard then continues with the
  * readable data, and counts as having possibly lost data until the other replicas have been
- * consulted. It also drops the per-partition cells, which tells their user that cells may be stale.
+ * consulted. It also deletes the partition-wide rows of the register table, which signals to the
+ * replication layer that strong keys may be stale.
  */
 final class CommitLogReplay {
 
-    /** About the most that one transaction writes, so that a disk with little room takes it. */
+    /**
+     * The approximate size limit of a transaction, so that replay succeeds on a nearly full disk.
+     */
     static final long MAX_BATCH_BYTES = 16L << 20;
 
     private final Tables tables;
@@ -40,10 +43,8 @@ final class CommitLogReplay {
     private boolean hasIncompleteDelta;
 
     /**
-     * Opens nothing yet.
-     *
-     * @param diskSpace whose reserve is given up where the disk is too full for what the log holds
-     * @param maxMemtableBytes how much may gather before it goes into the tables
+     * @param diskSpace its reserve is released if the disk is too full for the replay
+     * @param maxMemtableBytes the size at which buffered rows are written to the tables
      */
     CommitLogReplay(
             Tables tables,
@@ -65,9 +66,9 @@ final class CommitLogReplay {
     }
 
     /**
-     * Brings in the log's last entries, and says in what state the shard is.
+     * Replays the unflushed entries, and returns the recovered state.
      *
-     * @throws IOException if the log cannot be read, or there is no room
+     * @throws IOException if the log cannot be read, or the disk is full
      */
     ShardState recover() throws IOException {
         ShardState storedState = tables.readState();
@@ -112,8 +113,9 @@ final class CommitLogReplay {
     }
 
     /**
-     * A shard that is new, or whose state or log is damaged. Its numbers go on above all that its
-     * tables know, since they may hold rows of entries that are lost.
+     * Returns the state for a shard that is new, or whose state or log is corrupt. Its counters
+     * continue from the highest sequence or commit number in the tables, which may contain rows
+     * from lost log entries.
      */
     private ShardState stateAfterDataLoss(@Nullable ShardState lastState) {
         long highestCounter;
@@ -138,7 +140,10 @@ final class CommitLogReplay {
                 lastState =
                         LogEntry.decode(tail.read(entryNumber), this::expandDelta, memtable::put);
             } catch (MalformedException e) {
-                logger.log(System.Logger.Level.ERROR, "entry " + entryNumber + " of the log", e);
+                logger.log(
+                        System.Logger.Level.ERROR,
+                        "cannot decode commit log entry " + entryNumber,
+                        e);
                 isCorrupt = true;
             }
             if (lastState != null && memtable.bytes() >= maxMemtableBytes) {
@@ -146,7 +151,8 @@ final class CommitLogReplay {
             }
         }
         isCorrupt |= hasIncompleteDelta;
-        // The last entry may have been cut short by the crash, unless a drain had begun with it.
+        // A crash can normally tear the last entry. But an entry whose flush had started was
+        // synced, so its absence is corruption.
         isCorrupt |=
                 lastState != null && lastState.commitNumber() < tables.readPartialFlushCommit();
         if (lastState == null || (tail.entryNumbers().isEmpty() && !isCorrupt)) {
@@ -170,7 +176,10 @@ final class CommitLogReplay {
                 isCorrupt || storedState == null);
     }
 
-    /** The key's previous record was replayed too, unless a part of the log is lost. */
+    /**
+     * Fills in a delta's omitted values from the key's previous record. Returns null if they are
+     * missing because part of the log is lost.
+     */
     private @Nullable Siblings expandDelta(byte[] recordKey, SiblingsDelta delta) {
         RecordLookup previous = memtable.record(recordKey);
         if (previous == null) {
@@ -187,8 +196,8 @@ final class CommitLogReplay {
     }
 
     /**
-     * Stores what has gathered, and at last a state. Until then the old one stays, so that a start
-     * after another crash finds the same entries and the same damage.
+     * Stores the buffered rows, and then the state. The old state remains until the end, so that a
+     * restart after another crash finds the same entries and detects the same corruption.
      */
     private ShardState commit(@Nullable ShardState lastState, ShardState state, boolean isCorrupt)
             throws IOException {
@@ -208,7 +217,7 @@ final class CommitLogReplay {
     }
 
     /**
-     * @param lastState the state after the last entry that has gathered, or null if there was none
+     * @param lastState the state after the last buffered entry, or null if there was none
      */
     private void storeRows(@Nullable ShardState lastState) throws IOException {
         Memtable.Batch batch = memtable.batch();

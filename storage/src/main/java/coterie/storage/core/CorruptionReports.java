@@ -10,26 +10,26 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class CorruptionReports {
 
-    /** The most that wait; for one beyond, no tree of the shard is trusted any more. */
+    /** If the queue overflows, all of the shard's Merkle trees are marked as untrusted. */
     static final int CAPACITY = 1_024;
 
     private final LinkedBlockingQueue<byte[]> keys = new LinkedBlockingQueue<>(CAPACITY);
     private final AtomicBoolean overflowed = new AtomicBoolean();
 
-    /** A record under this key failed its checksum. */
+    /** Reports that this key's record failed its checksum. */
     void report(byte[] recordKey) {
         if (!keys.offer(recordKey)) {
             overflowed.set(true);
         }
     }
 
-    /** Hands over what was reported. On the writer's thread. */
+    /** Must be called on the writer thread. */
     void drainTo(TreeUpdater treeUpdater) {
         for (byte[] recordKey = keys.poll(); recordKey != null; recordKey = keys.poll()) {
             try {
                 treeUpdater.onCorruptRecord(ReadView.keyOf(recordKey));
             } catch (MalformedException e) {
-                throw new IllegalStateException("a record was read under no key", e);
+                throw new IllegalStateException("cannot decode the key of a corrupt record", e);
             }
         }
         if (overflowed.getAndSet(false)) {

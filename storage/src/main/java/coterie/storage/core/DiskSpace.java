@@ -8,21 +8,21 @@ import java.io.IOException;
  */
 public interface DiskSpace {
 
-    /** What may still be written, beside the reserve. */
+    /** Returns the free space, excluding the reserve. */
     long usableBytes() throws IOException;
 
-    /** Whether a fault will pass once there is room. */
+    /** Whether the error was caused by a lack of space. */
     boolean isDiskFullError(IOException error);
 
-    /** How large the reserve is. */
+    /** Returns the configured size of the reserve. */
     long reserveBytes();
 
-    /** Whether the reserve takes up its space. */
+    /** Whether the reserve is currently allocated. */
     boolean hasReserve();
 
-    /** Gives the reserve's space back to the disk. */
+    /** Frees the reserve's disk space. */
     void releaseReserve() throws IOException;
 
-    /** Takes the space again. */
+    /** Allocates the reserve again. */
     void rebuildReserve() throws IOException;
 }

@@ -14,22 +14,23 @@ import java.io.IOException;
  */
 final class DiskSpaceGuard {
 
-    /** What must be left beyond a batch's own need, for pages that a commit writes besides. */
+    /** The space required in addition to a batch's size, for LMDB's own bookkeeping pages. */
     static final long HEADROOM_BYTES = 2L << 20;
 
     /**
-     * How much more a batch writes than its values take: copies of the tree's pages, and runs that
-     * do not fit.
+     * The assumed ratio of disk usage to value size, which allows for copied B+ tree pages and
+     * fragmentation.
      */
     private static final int WRITE_AMPLIFICATION = 4;
 
     /**
-     * With so much left, hardly anybody fills the disk within {@link #CACHE_TTL_NANOS}. Whoever
-     * does makes the group fail where the log is to grow, and nothing of it is lost.
+     * Free space is cached only above this amount, because the disk is then unlikely to fill within
+     * {@link #CACHE_TTL_NANOS}. If it does, the commit fails when the log has to grow, and no data
+     * is lost.
      */
     private static final long CACHE_THRESHOLD_BYTES = 1L << 30;
 
-    /** How long an answer of the disk is good where there is plenty. */
+    /** How long a measurement of free space is reused. */
     private static final long CACHE_TTL_NANOS = 50_000_000;
 
     private final Tables tables;
@@ -49,7 +50,6 @@ final class DiskSpaceGuard {
         rebuildReserveIfPossible();
     }
 
-    /** Whether ordinary writes of so many bytes together may go on. */
     boolean hasSpaceForWrites(long batchBytes) {
         try {
             if (!space.hasReserve()) {
@@ -66,10 +66,7 @@ final class DiskSpaceGuard {
         }
     }
 
-    /**
-     * Makes room for deletes of so many bytes together, out of the reserve if need be; false if
-     * there is none left.
-     */
+    /** Releases the reserve if the deletes need it. Returns false only on an I/O error. */
     boolean makeSpaceForDeletes(long batchBytes) {
         try {
             if (availableBytes(mapMaxBytes, batchBytes) < requiredBytes(batchBytes)
@@ -82,7 +79,7 @@ final class DiskSpaceGuard {
         }
     }
 
-    /** After a commit that found the disk full: gives the reserve up, if it is still there. */
+    /** Releases the reserve after a commit failed, and returns whether that freed any space. */
     boolean releaseReserve() {
         full = true;
         try {
@@ -95,8 +92,8 @@ final class DiskSpaceGuard {
     }
 
     /**
-     * Whether a commit failed for want of room: LMDB takes a write that was cut short for a fault
-     * of the disk, so it counts how little is left, too.
+     * LMDB reports a short write as a generic I/O error, so any error on a nearly full disk also
+     * counts as disk-full.
      */
     boolean isDiskFullError(IOException error) {
         return isDiskFullError(space, error);
@@ -110,7 +107,10 @@ final class DiskSpaceGuard {
         }
     }
 
-    /** Once writes would find room beside it, be it within the file. */
+    /**
+     * Recreates the reserve if that still leaves space for writes, counting the free pages in the
+     * LMDB file.
+     */
     private void rebuildReserveIfPossible() throws IOException {
         long freeAfterReserve = space.usableBytes() - space.reserveBytes();
         if (!space.hasReserve()
@@ -130,8 +130,8 @@ final class DiskSpaceGuard {
     }
 
     /**
-     * What a batch may use: quickly answered where the file's own end is far, else with its free
-     * pages counted.
+     * Returns the space available to a batch. Counting free pages is slow, so it is skipped if the
+     * file can grow enough.
      */
     private long availableBytes(long mapLimit, long batchBytes) throws IOException {
         long maxGrowthBytes = Math.min(usableBytes(batchBytes), mapLimit - tables.endBytes());
@@ -151,7 +151,7 @@ final class DiskSpaceGuard {
         return usableBytes;
     }
 
-    /** Whether ordinary writes were rejected the last time that somebody asked. */
+    /** Whether the most recent check found too little space for ordinary writes. */
     boolean isFull() {
         return full;
     }

@@ -5,7 +5,10 @@ import coterie.storage.table.RowChanges;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The incarnation, dot counter and other state of an open shard. Only the writer changes it. */
+/**
+ * The mutable state of an open shard, including the incarnation (a random id) and the counter from
+ * which it issues dots (write identifiers). Only the writer thread changes it.
+ */
 final class DotSequence implements DotSource {
 
     private final RandomGenerator random;
@@ -17,7 +20,7 @@ final class DotSequence implements DotSource {
     private long sequence;
 
     /**
-     * @param runId the random number of this start, which the log's entries bear
+     * @param runId the random id that marks the log entries written since the shard was opened
      */
     DotSequence(ShardState recoveredState, long runId, RandomGenerator random) {
         this.incarnation = recoveredState.incarnation();
@@ -32,12 +35,15 @@ final class DotSequence implements DotSource {
         }
     }
 
-    /** See {@link coterie.storage.StorageEngine#keepIncarnation}; from any thread. */
+    /** See {@link coterie.storage.StorageEngine#keepIncarnation}. Thread-safe. */
     void keepIncarnation() {
         canKeepIncarnation = true;
     }
 
-    /** To be called before a write is coordinated. */
+    /**
+     * Renews the previous run's incarnation unless {@link #keepIncarnation} was called. Must be
+     * called before a write is coordinated.
+     */
     void ensureSafeIncarnation() {
         if (isIncarnationFromLastRun && !canKeepIncarnation) {
             renewIncarnation();
@@ -66,15 +72,15 @@ final class DotSequence implements DotSource {
         isIncarnationFromLastRun = false;
     }
 
-    /** The state that the last commit has stored. From any thread. */
+    /** Returns the state that the last commit stored. Thread-safe. */
     ShardState state() {
         return state;
     }
 
     /**
-     * What the next commit stores.
+     * Returns the state for the next commit to store.
      *
-     * @param changes that it brings with it, or null for none
+     * @param changes the commit's changes to the auxiliary tables, or null if there are none
      */
     ShardState nextState(boolean isCleanShutdown, @Nullable RowChanges changes) {
         return new ShardState(
@@ -88,7 +94,6 @@ final class DotSequence implements DotSource {
                 runId);
     }
 
-    /** The commit is done that stores this. */
     void onCommitted(ShardState committedState) {
         state = committedState;
     }

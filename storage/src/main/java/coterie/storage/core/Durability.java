@@ -2,12 +2,12 @@ package coterie.storage.core;
 
 /** The point at which a node acknowledges a write. */
 public enum Durability {
-    /** Once it is synced to the disk: a crash loses no acknowledged write. */
+    /** Acknowledges a write after it is synced to disk. A crash loses no acknowledged write. */
     SYNC,
     /**
-     * Once it is applied: a crash loses at most the writes of the last interval, and of the commit
-     * that was in progress. What is lost is what came last, never something in between, and the
-     * files stay whole.
+     * Acknowledges a write after it is applied in memory. A crash loses at most the writes of the
+     * last sync interval and of the commit in progress. Only the most recent writes are lost,
+     * without gaps, and the files stay consistent.
      */
     ASYNC
 }

@@ -53,7 +53,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Engine implements StorageEngine {
 
-    /** The log keeps this part of an overlay's memory for its drafts. */
+    /**
+     * The size limit of the memtable, relative to that of the commit log's reusable encoding
+     * buffer.
+     */
     private static final int MEMTABLE_TO_LOG_BUFFER_RATIO = 8;
 
     private final EngineRuntime runtime;
@@ -148,11 +151,10 @@ public final class Engine implements StorageEngine {
     }
 
     /**
-     * Opens the shard that the disk holds, or makes one. It may go on under its incarnation only
-     * where it was shut down in order; the mark that says so is gone from the disk when this
-     * returns.
+     * Opens the shard on the disk, or creates it. The shard can keep its incarnation only after a
+     * clean shutdown. The clean-shutdown marker is cleared on disk before this returns.
      *
-     * @param settings whose bound for hints is this shard's part
+     * @param settings the settings, with the hint limit already reduced to this shard's share
      */
     public static Engine open(
             Disk disk, EngineRuntime runtime, Partitioner partitioner, StorageSettings settings)
@@ -170,14 +172,14 @@ public final class Engine implements StorageEngine {
     }
 
     /**
-     * From now on the log omits the values that a key already had. Released versions cannot replay
-     * such a log. From any thread.
+     * Makes later log entries omit the values that a key already had. Older releases cannot replay
+     * such a log. Thread-safe.
      */
     public void enableDeltaLogging() {
         groupCommit.enableDeltaLogging();
     }
 
-    /** For the host. */
+    /** Returns the writer, which the {@link EngineRuntime} drives. */
     public Writer writer() {
         return writer;
     }
@@ -229,7 +231,8 @@ public final class Engine implements StorageEngine {
     public void update(List<CommitStep> steps) {
         if (steps.size() > 1
                 && steps.stream().map(CommitStep::slot).distinct().count() < steps.size()) {
-            throw new IllegalArgumentException("two steps of a commit change the same: " + steps);
+            throw new IllegalArgumentException(
+                    "two steps of a commit update the same slot: " + steps);
         }
         for (CommitStep step : steps) {
             if (step.slot() instanceof Slot.LocalReplica(Key key)) {
@@ -373,7 +376,10 @@ public final class Engine implements StorageEngine {
                 isStopped());
     }
 
-    /** The buckets that have synced records, or listed cells. From any thread. */
+    /**
+     * Returns the buckets that have synced strong keys if {@code forRegisters} is true, or else
+     * synced ordinary keys. Thread-safe.
+     */
     public SortedSet<String> buckets(boolean forRegisters) throws IOException {
         try {
             return new BucketNames(tables, buffers).list(forRegisters);
@@ -382,7 +388,7 @@ public final class Engine implements StorageEngine {
         }
     }
 
-    /** Has the tables take over all that is synced by now. From any thread. */
+    /** Starts flushing everything synced so far to the tables. Thread-safe. */
     public Flush flush() {
         flusher.addSnapshotRequests(1);
         return new Flush();
@@ -411,7 +417,7 @@ public final class Engine implements StorageEngine {
         }
     }
 
-    /** Whether the shard has stopped for a fault of its disk. */
+    /** Whether a disk failure has stopped the shard. */
     public boolean isStopped() {
         return writer.hasFailed();
     }

@@ -13,39 +13,47 @@ import org.jspecify.annotations.Nullable;
 /**
  * The runtime of a storage engine: its threads and clocks, real or simulated.
  *
- * <p>The host drives the {@link Writer} in a loop: {@link Writer#applyQueued}, {@link Writer#sync}
- * if there is something to sync, and {@link Writer#runMaintenance}. It calls {@link Writer#finish}
- * once the writer has finished.
+ * <p>The runtime drives the {@link Writer} in a loop: {@link Writer#applyQueued}, {@link
+ * Writer#sync} if there is something to sync, and {@link Writer#runMaintenance}. It calls {@link
+ * Writer#finish} once {@link Writer#isFinished} returns true.
  */
 public interface EngineRuntime extends Mailbox {
 
-    /** A clock that never goes back. */
+    /** Returns the time of a monotonic clock. */
     long nanos();
 
-    /** This node's wall clock, by which hints and tombstones age. */
+    /** Returns this node's wall-clock time, which determines the age of hints and tombstones. */
     long wallMillis();
 
-    /** For incarnations: nobody may be able to predict it, nor repeat it. */
+    /**
+     * Returns the generator for incarnation ids, which must be unpredictable and must not repeat
+     * across restarts.
+     */
     RandomGenerator random();
 
-    /** Takes what the shard has to say to its operator. */
     System.Logger logger();
 
-    /** There is work for the writer. From any thread. */
+    /** Signals that the writer has work. Thread-safe. */
     void wakeWriter();
 
     /**
-     * The same, at the latest once the mailbox has done what it holds now: what that queues shares
-     * the sync.
+     * Like {@link #wakeWriter}, but may wait until the mailbox has run its current tasks, so that
+     * their updates share one sync.
      */
     default void wakeWriterSoon() {
         wakeWriter();
     }
 
-    /** The writer is about to read this record, which may have to come from the disk. */
+    /**
+     * Announces that the writer will read this key's record, so that its pages can be loaded from
+     * disk early.
+     */
     default void prefetch(Key key) {}
 
-    /** Begins a commit beside the writer, which is woken at its end. One at a time. */
+    /**
+     * Starts a commit in the background, and wakes the writer when it ends. Only one may run at a
+     * time.
+     */
     Commit startCommit(DiskTask work);
 
     /** A task that may fail with a disk error. */
@@ -60,7 +68,7 @@ public interface EngineRuntime extends Mailbox {
         boolean isDone();
 
         /**
-         * Waits for its end.
+         * Waits until the commit ends.
          *
          * @throws IOException if it failed
          */
@@ -68,15 +76,15 @@ public interface EngineRuntime extends Mailbox {
     }
 
     /**
-     * Runs a task that reads much, beside the mailbox; false if too many wait already. An urgent
-     * task waits for at most one task that is not.
+     * Runs a scan off the mailbox's thread. Returns false if too many are queued. An urgent task
+     * waits for at most one non-urgent task.
      */
     boolean submitBackgroundRead(boolean isUrgent, Runnable task);
 
     /**
-     * Makes a read on the mailbox, at once or when its pages are in memory.
+     * Runs a point read on the mailbox, either immediately or once its pages are in memory.
      *
-     * @param listener not called if it cannot be answered
+     * @param listener not called if the read cannot be served
      */
     <T> void read(PointRead<T> lookup, Consumer<T> listener);
 
@@ -91,10 +99,10 @@ public interface EngineRuntime extends Mailbox {
             ShardTable table, Key key, Supplier<@Nullable T> read, ToLongFunction<T> sizeBytes) {}
 
     /**
-     * Ends all that runs, once the writer has finished.
+     * Waits for the writer to finish, and then stops all background work.
      *
-     * @param releaseResources then lets go what the engine stands on
-     * @param onClosed to be posted at last
+     * @param releaseResources runs next, to close the engine's files
+     * @param onClosed is posted to the mailbox last
      */
     void close(Runnable releaseResources, Runnable onClosed);
 }

@@ -14,20 +14,20 @@ import java.util.random.RandomGenerator;
 final class FlushTrigger {
 
     /**
-     * How many times as long as what gathers in memory the log may be before LMDB takes over what
-     * is in it: hot keys fill it alone.
+     * The limit on unflushed log bytes, as a multiple of the memtable's limit. Overwrites of hot
+     * keys grow the log but not the memtable.
      */
     static final int LOG_TO_MEMTABLE_RATIO = 4;
 
     /**
-     * The most rows of a batch, whatever the memory. Each may take a page, and a stop, a backup and
-     * a start after a crash wait for them all.
+     * The maximum number of rows in a flush. Each row may cost a page write, and shutdown, backup
+     * and crash recovery wait for all of them.
      */
     static final int MAX_ROWS = 1 << 17;
 
     /**
-     * So long may a record wait for its batch to begin for each step of memory, or a large memory
-     * would never fill.
+     * The age limit of unflushed data for each {@link #AGE_STEP_BYTES} of memtable. With a fixed
+     * age limit, a large memtable would never fill.
      */
     static final long AGE_STEP_NANOS = 5_000_000_000L;
 
@@ -35,7 +35,10 @@ final class FlushTrigger {
 
     private static final long MAX_AGE_STEPS = 12;
 
-    /** A shard is idle once no batch has needed much of the log for longer than a batch gathers. */
+    /**
+     * A shard counts as idle, and frees its spare log segments, after writing little for this long.
+     * This time exceeds the longest age limit.
+     */
     static final long IDLE_NANOS = 90_000_000_000L;
 
     private static final double MIN_FLUSH_THRESHOLD = .8;
@@ -49,9 +52,6 @@ final class FlushTrigger {
     private long firstWriteNanos;
     private long lastBusyNanos;
 
-    /**
-     * @param maxMemtableBytes how much may gather in memory
-     */
     FlushTrigger(WriteBuffers buffers, long maxMemtableBytes, RandomGenerator random, long now) {
         this.lastBusyNanos = now;
         this.buffers = buffers;
@@ -66,7 +66,7 @@ final class FlushTrigger {
         return random.nextDouble(MIN_FLUSH_THRESHOLD, 1);
     }
 
-    /** A group is about to go into the log. */
+    /** Called before an entry is appended to the commit log. */
     void beforeAppend(long now) {
         if (!buffers.hasActiveEntries()) {
             firstWriteNanos = now;
@@ -76,38 +76,37 @@ final class FlushTrigger {
         }
     }
 
-    /** How long it takes until the shard counts as idle. */
     long nanosUntilIdle(long now) {
         return Math.max(0, lastBusyNanos + IDLE_NANOS - now);
     }
 
-    /** So much of the log was written. */
+    /** Counts the bytes that were appended to the commit log. */
     void afterAppend(long bytes) {
         loggedBytes += bytes;
     }
 
-    /** LMDB takes over what there is. */
     void onFlushStarted() {
         loggedBytes = 0;
         threshold = randomThreshold();
     }
 
-    /** Whether it is time for LMDB to take over what there is. */
     boolean isDue(long now) {
         return fillRatio() >= threshold || now - firstWriteNanos >= threshold * maxAgeNanos;
     }
 
-    /** How long it takes until then, if nothing comes. */
+    /** Returns the time until a flush is due, assuming no further writes. */
     long nanosUntilDue(long now) {
         return isDue(now) ? 0 : firstWriteNanos + (long) (threshold * maxAgeNanos) + 1 - now;
     }
 
-    /** Whether no more may gather before LMDB has taken over what it has begun with. */
+    /** Whether a limit is reached, so that writes must wait for the flush in progress. */
     boolean isFull() {
         return fillRatio() >= 1;
     }
 
-    /** The share of the nearest bound that is reached: of memory, of rows or of the log. */
+    /**
+     * Returns the highest used fraction of the three limits: memtable bytes, rows and log bytes.
+     */
     double fillRatio() {
         return Math.max(
                 (double) buffers.activeRows() / MAX_ROWS,
@@ -117,7 +116,7 @@ final class FlushTrigger {
                         / maxMemtableBytes);
     }
 
-    /** How long a record may stay in the log before LMDB begins to take it over. */
+    /** Returns how long a record may stay in the log before its flush starts. */
     long maxAgeNanos() {
         return maxAgeNanos;
     }

@@ -9,32 +9,32 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Flushes the synced contents of the commit log to the tables, in key order. It uses short
- * transactions that run concurrently with the writer, because a long one would delay the writer's
- * syncs. The last transaction stores the shard's state, and only then are the log entries obsolete.
- * After a crash before that, they are all replayed.
+ * Flushes the synced contents of the commit log to the tables, in key order. It writes chunks of
+ * rows in short transactions that run concurrently with the writer, because a long one would delay
+ * the writer's syncs. The last transaction stores the shard's state, and only then are the log
+ * entries obsolete. After a crash before that, they are all replayed.
  *
- * <p>It pauses between transactions while it is ahead of the next batch. An unpaced flush would use
- * much of a core for seconds, and requests would queue.
+ * <p>It pauses between chunks as long as it will still finish well before the next flush is due. An
+ * unpaced flush would use much of a core for seconds, and requests would queue.
  *
  * <p>Only the writer calls it. A failed commit is retried once, or indefinitely if the disk is
  * full, because the data is safe in the log. Any other failure stops the shard.
  */
 public final class Flusher {
 
-    /** How long a full disk is left alone before it is asked again. */
     private static final long DISK_FULL_RETRY_NANOS = 1_000_000_000L;
 
     /**
-     * The rows of a transaction; each takes about a page, so that a disk has them in milliseconds.
+     * The rows in a paced transaction. Each row writes about one page, so a chunk takes only
+     * milliseconds.
      */
     static final int PACED_CHUNK_ROWS = 128;
 
     public static final int PAGE_BYTES = 4 << 10;
 
     /**
-     * How many times as fast as the next batch fills or ages the pieces go, so that the writer
-     * never has to wait.
+     * A flush progresses this many times faster than the next memtable fills or ages, so that the
+     * writer does not have to wait.
      */
     private static final double FLUSH_TO_FILL_RATE_RATIO = 2;
 
@@ -65,8 +65,8 @@ public final class Flusher {
             EngineRuntime runtime,
             long flushedCommit,
             long memtableBytes) {
-        // A piece writes no more pages than the overlay holds bytes for, so small shards drain in
-        // pieces, too.
+        // Limit a chunk's pages to the memtable's size, so that small memtables are also flushed in
+        // chunks.
         this.chunkRows = Math.clamp(memtableBytes / PAGE_BYTES, 1, PACED_CHUNK_ROWS);
         this.flushedCommit = flushedCommit;
         this.tables = tables;
@@ -79,7 +79,7 @@ public final class Flusher {
         this.runtime = runtime;
     }
 
-    /** The frozen rows, and the shard's state as of their last commit group. */
+    /** A flush in progress: the frozen memtable, and the shard's state as of its last commit. */
     private final class MemtableFlush {
         private final Memtable frozen;
         private final ShardState state;
@@ -87,7 +87,8 @@ public final class Flusher {
         private final long startNanos = runtime.nanos();
 
         /**
-         * Goes with the first piece, and is given up if that fails, which may be for lack of room.
+         * Saved with the first chunk. It is dropped if that chunk fails, because the cause may be a
+         * lack of space.
          */
         private @Nullable TreeCheckpoint checkpoint;
 
@@ -102,7 +103,7 @@ public final class Flusher {
             this.checkpoint = trees.checkpoint(state);
         }
 
-        /** How long the next piece has time. Only between two pieces. */
+        /** Returns how long the next chunk can wait. Call it only between chunks. */
         long pacingDelayNanos() {
             double progress = batch == null ? 0 : (double) storedRows / batch.size();
             if (isUrgent
@@ -115,11 +116,15 @@ public final class Flusher {
                     - runtime.nanos();
         }
 
-        /** Stores the next piece, and at least up to this share of all rows. Beside the writer. */
+        /**
+         * Stores the next chunk, extended to reach the fraction {@code minProgress} of all rows.
+         * Runs concurrently with the writer.
+         */
         void storeNextChunk(double minProgress) throws IOException {
             Memtable.Batch rows = batch == null ? frozen.batch() : batch;
             batch = rows;
-            // Set before flushes are looked at: a flush either sees this, or is seen.
+            // Set the flag before reading snapshotRequests, so that either a concurrent snapshot
+            // sees the flag or this thread sees its request.
             isPartiallyFlushed = true;
             int end = snapshotRequests.get() > 0 ? rows.size() : chunkEnd(rows, minProgress);
             boolean isLast = end == rows.size();
@@ -144,9 +149,9 @@ public final class Flusher {
         }
 
         /**
-         * After a failure the pieces are small, whoever waits: each uses the pages again that those
-         * before it have freed, where one large transaction needs new ones for all its rows. Not
-         * during a backup, since LMDB then uses no page twice.
+         * After a failure, chunks stay small even if the writer is waiting. Each chunk can reuse
+         * the pages that earlier chunks freed, while one large transaction needs new pages for all
+         * rows. This is not used during a backup, when LMDB cannot reuse pages.
          */
         private int chunkEnd(Memtable.Batch rows, double minProgress) {
             if (hasFailed) {
@@ -158,22 +163,20 @@ public final class Flusher {
         }
     }
 
-    /** Whether something is frozen and on its way. */
     private boolean isFlushing() {
         return currentFlush != null;
     }
 
-    /** What has gathered for the next batch. */
     FlushTrigger trigger() {
         return trigger;
     }
 
-    /** Has the tables take over what is in the log without a rest. From any thread. */
+    /** Requests an immediate flush without pacing. Thread-safe. */
     void requestFlush() {
         isFlushRequested.set(true);
     }
 
-    /** How long it takes until {@link #advance} has something to do, if nothing is written. */
+    /** Returns the time until {@link #advance} has work, assuming no further writes. */
     long waitNanos() {
         return canTrimLog
                 ? Math.min(trigger.nanosUntilIdle(runtime.nanos()), nanosUntilNextStep())
@@ -198,10 +201,10 @@ public final class Flusher {
     }
 
     /**
-     * Takes note of a commit that has ended, and begins the next piece or batch where it is due.
-     * Waits only where no more may gather.
+     * Handles a finished commit, and starts the next chunk or flush if it is due. Waits for the
+     * whole flush only if the active memtable is full.
      *
-     * @param state as of the last group
+     * @param state the shard's state after the last synced group
      */
     void advance(ShardState state) throws IOException {
         if (runningCommit != null && runningCommit.isDone()) {
@@ -224,7 +227,7 @@ public final class Flusher {
         }
     }
 
-    /** Freezes what is active, and begins to bring it into the tables. Only while not busy. */
+    /** Freezes the active memtable and starts flushing it. No flush may be in progress. */
     private void startFlush(ShardState state) {
         currentFlush =
                 new MemtableFlush(buffers.freeze(), state, isFlushRequested.getAndSet(false));
@@ -241,9 +244,9 @@ public final class Flusher {
     }
 
     /**
-     * Waits until what is frozen is in the tables.
+     * Waits until the frozen memtable is in the tables.
      *
-     * @return false if there is no room for it
+     * @return false if the disk is full
      */
     private boolean awaitFlush() throws IOException {
         while (isFlushing()) {
@@ -283,7 +286,10 @@ public final class Flusher {
         return true;
     }
 
-    /** How the commit has ended: with null if it is done, or there was none. */
+    /**
+     * Waits for the running commit, and completes the flush after its last chunk. Returns the
+     * error, or null if the commit succeeded or none was running.
+     */
     private @Nullable IOException awaitCommit() throws IOException {
         EngineRuntime.Commit commit = runningCommit;
         MemtableFlush flush = currentFlush;
@@ -312,10 +318,10 @@ public final class Flusher {
     }
 
     /**
-     * Brings everything into the tables that is synced.
+     * Flushes all synced rows, and waits for the result.
      *
-     * @param state as of the last group
-     * @return false if there is no room for it
+     * @param state the shard's state after the last synced group
+     * @return false if the disk is full
      */
     boolean flushAll(ShardState state) throws IOException {
         if (!awaitFlush()) {
@@ -329,24 +335,27 @@ public final class Flusher {
     }
 
     /**
-     * While more flushes have begun than ended, all that is frozen goes in one piece. From any
-     * thread.
+     * Adjusts the number of open {@link Engine.Flush} handles. While any is open, a flush uses a
+     * single transaction, so that the tables are a consistent snapshot. Thread-safe.
      */
     void addSnapshotRequests(int delta) {
         snapshotRequests.addAndGet(delta);
     }
 
-    /** The number of the last group that the tables hold. From any thread. */
+    /** Returns the number of the last group that is completely in the tables. Thread-safe. */
     long flushedCommit() {
         return flushedCommit;
     }
 
-    /** Whether they may hold some rows of later groups. From any thread. */
+    /**
+     * Whether the tables may contain some rows of groups after {@link #flushedCommit()}.
+     * Thread-safe.
+     */
     boolean isPartiallyFlushed() {
         return isPartiallyFlushed;
     }
 
-    /** Whether the last commit found no room. */
+    /** Whether the last commit failed for lack of space. */
     boolean isDiskFull() {
         return isDiskFull;
     }

@@ -56,18 +56,20 @@ final class GroupCommit {
     /** An entry of the log that is ready to be written. */
     private record PreparedEntry(ShardState state, ByteBuffer entry) {}
 
-    /** Drafts an entry of all that is applied and not yet synced, and finds a place for it. */
+    /**
+     * Encodes all applied but unsynced updates as one entry, and reserves space for it in the log.
+     */
     void prepareEntry() throws IOException {
         PreparedEntry prepared = encode();
         try {
             log.reserveSpace();
         } catch (IOException e) {
-            // The disk has no room for a longer log, so the tables take over what is in it.
+            // The log cannot grow, so flush it to the tables and reuse its space.
             if (!flusher.flushAll(dotSequence.state())) {
                 throw e;
             }
             log.freeDiskSpace();
-            prepared = encode(); // a delta must not refer to what has left the log
+            prepared = encode(); // deltas must not refer to flushed entries
             log.reserveSpace();
         }
         preparedEntry = prepared;
@@ -91,15 +93,15 @@ final class GroupCommit {
     }
 
     /**
-     * Writes and syncs what is drafted. If that fails, nothing is durable, as far as anyone can
-     * tell; it may be drafted and tried again.
+     * Writes and syncs the prepared entry. After a failure, the entry must be treated as not
+     * durable, and may be prepared and synced again.
      *
-     * @return how many bytes of the log it took
+     * @return the number of bytes appended to the log
      */
     long sync() throws IOException {
         PreparedEntry prepared = preparedEntry;
         if (prepared == null) {
-            throw new IllegalStateException("nothing is drafted");
+            throw new IllegalStateException("no log entry has been prepared");
         }
         preparedEntry = null;
         long bytes = log.append(prepared.state().commitNumber());
@@ -118,7 +120,10 @@ final class GroupCommit {
         return bytes;
     }
 
-    /** Whoever reads after setting the listener either finds a change or is told of it. */
+    /**
+     * No change is missed: it is either visible to a read after this call, or reported to the
+     * listener.
+     */
     void setChangeListener(@Nullable ChangeListener newListener) {
         listener = newListener;
     }
@@ -151,7 +156,6 @@ final class GroupCommit {
         }
     }
 
-    /** The last commit of a clean shutdown. */
     void commitCleanShutdown() throws IOException {
         trees.commitAtShutdown(dotSequence.nextState(true, null));
     }
@@ -161,7 +165,7 @@ final class GroupCommit {
         return log.freeDiskSpace();
     }
 
-    /** The side tables summed up, as far as they are synced. From any thread. */
+    /** Returns the summary of the synced hints, pending repairs and expiries. Thread-safe. */
     SideTableSummary sideTableSummary() {
         return sideTableSummary;
     }

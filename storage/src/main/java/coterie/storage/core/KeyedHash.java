@@ -19,7 +19,8 @@ final class KeyedHash {
     private final long factor;
 
     /**
-     * @param secret which no client can know; a backup holds it, but only admins get one
+     * @param secret a value that clients must not know; backups contain it, but only administrators
+     *     can take them
      */
     KeyedHash(long secret) {
         SplittableRandom random = new SplittableRandom(secret);

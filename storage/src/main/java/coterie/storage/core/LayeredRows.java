@@ -14,7 +14,8 @@ final class LayeredRows implements Rows {
     private final ReadView view;
 
     /**
-     * @param overlays taken before the view was
+     * @param overlays must be obtained before the view is opened, so that a concurrent flush cannot
+     *     hide rows
      */
     LayeredRows(OverlayStack overlays, ReadView view) {
         this.overlays = overlays;

@@ -20,12 +20,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * u8   format, 1
- * u16  bytes of the state, and the state
- * to the end, for each row:
- *   u8   its table: 0 records, 1 listing, 2 hints, 3 hint-order, 4 tombstones, 5 owed, 8 cells,
- *        9 cell-listing, 10 expiries, 11 changes; or 128, a record without its earlier values
- *   u16  bytes of the key, and the key
- *   u32  bytes of the value, and the value; all bits set where the row is removed
+ * u16  length of the state, followed by the state
+ * for each row, until the end of the entry:
+ *   u8   {@link ShardTable} number, or 128 for a delta (a record without its earlier values)
+ *   u16  length of the key, followed by the key
+ *   u32  length of the value, followed by the value; all bits set if the row is removed
  * </pre>
  */
 public final class LogEntry {
@@ -34,7 +33,7 @@ public final class LogEntry {
     private static final int REMOVED = -1;
     private static final int RECORD_DELTA = 128;
 
-    /** About what a sibling takes beside its value. */
+    /** The estimated encoded size of a sibling, excluding its value. */
     private static final int SIBLING_BYTES = 96;
 
     private LogEntry() {}
@@ -43,9 +42,7 @@ public final class LogEntry {
     @FunctionalInterface
     public interface Visitor {
         /**
-         * A row.
-         *
-         * @param value a part of the entry's bytes, or null where it is removed
+         * @param value a slice of the entry, or null if the row is removed
          */
         void visitRow(ShardTable table, byte[] key, @Nullable ByteBuffer value);
     }
@@ -60,17 +57,17 @@ public final class LogEntry {
     @FunctionalInterface
     public interface DeltaExpander {
 
-        /** The whole siblings, or null to skip the row. */
+        /** Returns the complete siblings, or null to skip the row. */
         @Nullable Siblings expand(byte[] recordKey, SiblingsDelta delta);
     }
 
     /**
-     * Writes an entry, and returns its bytes, which are good for as long as the output's are.
+     * Encodes an entry. The returned buffer shares the output's array.
      *
-     * <p>The listing index comes first, so that a listing shows whatever a point read has found.
+     * <p>Listing rows come first, so that any key that a point read finds also appears in listings.
      *
      * @param isPreviousRecordLogged whether every replay of this entry also replays the key's
-     *     previous record
+     *     previous record, which allows a delta
      */
     static ByteBuffer encode(
             Output out,
@@ -140,10 +137,11 @@ public final class LogEntry {
     }
 
     /**
-     * Reads an entry.
+     * Decodes an entry, and passes its rows to the visitor.
      *
-     * @return the state after it
-     * @throws MalformedException if nothing can have written it. Some rows may have been shown then
+     * @return the shard's state after the entry
+     * @throws MalformedException if the entry is invalid; the visitor may already have received
+     *     some rows
      */
     public static ShardState decode(ByteBuffer entry, DeltaExpander expander, Visitor visitor)
             throws MalformedException {
@@ -154,14 +152,15 @@ public final class LogEntry {
     }
 
     /**
-     * Like {@link #decode}, for a caller that has the whole records and so need not decode deltas.
+     * Like {@link #decode}, for a caller that already has the complete records and need not decode
+     * deltas.
      */
     static ShardState decodeWithRawDeltas(ByteBuffer entry, DeltaVisitor deltas, Visitor visitor)
             throws MalformedException {
         Input in = new Input(entry);
         int format = in.u8();
         if (format != FORMAT) {
-            throw new MalformedException("a log's entry of the unknown format " + format);
+            throw new MalformedException("log entry has unknown format " + format);
         }
         ShardState state = ShardState.decode(ByteBuffer.wrap(in.bytes(in.u16())));
         while (in.remaining() > 0) {
@@ -195,7 +194,7 @@ public final class LogEntry {
         }
     }
 
-    /** A whole record as the tables store it. */
+    /** Encodes a complete record as the tables store it. */
     static ByteBuffer toRow(StoredRecord record) {
         Siblings siblings = record.siblings();
         Output row =

@@ -31,15 +31,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class Memtable implements Overlay {
 
-    /** What a record adds to the pages that are written, beyond what it takes in memory. */
+    /** The estimated disk usage of a record, in addition to its size in memory. */
     private static final long DISK_OVERHEAD_BYTES = 448;
 
     private static final long MIN_DECODED_BYTES = 4 << 10;
 
-    /** About what a decoded record takes beside its siblings. */
+    /** The estimated heap size of a decoded record, excluding its siblings. */
     private static final long DECODED_OVERHEAD_BYTES = 1 << 10;
 
-    /** The records whose row is empty. An entry is added before that row, and removed after it. */
+    /**
+     * The records that are kept decoded. Each has an empty placeholder row in the arena. An entry
+     * is added before its placeholder is written, and removed after the placeholder is replaced.
+     */
     private final Map<ByteBuffer, StoredRecord> decodedRecords = new ConcurrentHashMap<>();
 
     private final RowArena arena = new RowArena();
@@ -56,10 +59,11 @@ final class Memtable implements Overlay {
         return tables[table.number()];
     }
 
-    /** Lays the rows of an entry of the log over those that it has. */
+    /** Adds the rows of a commit log entry, replacing older rows with the same keys. */
     void applyLogEntry(ByteBuffer entry, WriteBatch group) {
         isEmpty = false;
-        // The log holds less of a record than the memory if values were omitted.
+        // Count at most the entry's size, because a delta in the log is smaller than the record in
+        // memory.
         long maxOverwrittenBytes = overwrittenBytes + entry.remaining();
         try {
             ShardState _ =
@@ -89,7 +93,7 @@ final class Memtable implements Overlay {
         return record == null ? 0 : DECODED_OVERHEAD_BYTES + record.siblings().heapBytes();
     }
 
-    /** The record for which a row stands, or null if the row has its own value. */
+    /** Returns the decoded record if the row is a placeholder, and otherwise null. */
     private @Nullable StoredRecord decodedRecord(
             ShardTable table, byte[] key, @Nullable ByteBuffer row) {
         return table == ShardTable.RECORDS && row != null && !row.hasRemaining()
@@ -104,9 +108,9 @@ final class Memtable implements Overlay {
     }
 
     /**
-     * Keeps a copy of a row.
+     * Stores a copy of a row.
      *
-     * @param value null where it is removed
+     * @param value the value, or null to mark the row as removed
      */
     void put(ShardTable table, byte[] key, @Nullable ByteBuffer value) {
         if (rows(table).put(key, value) && value != null) {
@@ -155,7 +159,7 @@ final class Memtable implements Overlay {
         return Collections.emptySortedSet();
     }
 
-    /** All that is to be brought to the tables. Only once nothing is put any more. */
+    /** Returns the rows to flush. The memtable must not be modified afterwards. */
     Batch batch() {
         return new Batch();
     }
@@ -171,7 +175,7 @@ final class Memtable implements Overlay {
      */
     final class Batch {
 
-        @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+        @SuppressWarnings("ArrayRecordComponent") // never compared
         private record TableRows(ShardTable table, long[] rows) {}
 
         private final List<TableRows> sections = new ArrayList<>();
@@ -213,7 +217,10 @@ final class Memtable implements Overlay {
             return sections.stream().mapToInt(section -> section.rows().length).sum();
         }
 
-        /** Where a piece ends that begins there and writes about so much, a page for each row. */
+        /**
+         * Returns the exclusive end index of a chunk that starts at {@code from} and writes about
+         * {@code maxBytes}. Each row counts as one page plus its value.
+         */
         int chunkEnd(int from, long maxBytes) {
             int sectionStart = 0;
             long bytes = 0;
@@ -235,7 +242,7 @@ final class Memtable implements Overlay {
             return sectionStart;
         }
 
-        /** Stores the rows from one up to another, which is left out. */
+        /** Stores the rows with indexes in {@code [from, to)}. */
         void store(int from, int to, Transaction transaction) {
             int sectionStart = 0;
             for (TableRows section : sections) {
@@ -277,20 +284,26 @@ final class Memtable implements Overlay {
         }
     }
 
-    /** Whether it has taken no entry. One without rows has a state, which the tables must get. */
+    /**
+     * Whether no log entry has been applied. An entry without rows counts too, because its shard
+     * state must be flushed.
+     */
     @Override
     public boolean isEmpty() {
         return isEmpty;
     }
 
-    /** How many records, cells and hints there are: the rows that may each take a page. */
+    /**
+     * Returns the number of records, registers and hints. Flushing each of them may write a
+     * separate page.
+     */
     int dataRowCount() {
         return rows(ShardTable.RECORDS).size()
                 + rows(ShardTable.REGISTERS).size()
                 + rows(ShardTable.HINTS).size();
     }
 
-    /** About what it takes in memory. Asked by the writer only. */
+    /** Returns the estimated memory usage. Writer thread only. */
     long bytes() {
         long rows = 0;
         for (PackedRows table : tables) {
@@ -299,12 +312,12 @@ final class Memtable implements Overlay {
         return arena.bytes() + decodedBytes + rows * PackedRows.INDEX_BYTES_PER_ROW;
     }
 
-    /** The same with all that was written over, which the log still holds. */
+    /** Returns {@link #bytes} plus the overwritten values, which are still in the commit log. */
     long writtenBytes() {
         return bytes() + overwrittenBytes;
     }
 
-    /** About what it takes on disk. */
+    /** Returns the estimated disk usage. */
     long diskBytes() {
         return writtenBytes() + DISK_OVERHEAD_BYTES * rows(ShardTable.RECORDS).size();
     }

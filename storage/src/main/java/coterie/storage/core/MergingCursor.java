@@ -31,18 +31,18 @@ final class MergingCursor implements AutoCloseable {
     private byte[] key = {};
 
     /**
-     * Stands before the first row.
+     * Creates a cursor that is positioned before the first row.
      *
-     * @param overlays taken before the view was
-     * @param prefix with which all keys begin that are shown
-     * @param from the least key that is shown
+     * @param overlays must be obtained before the view is opened
+     * @param prefix the prefix of all keys to return
+     * @param from the inclusive lower bound
      */
     MergingCursor(
             OverlayStack overlays, ReadView view, ShardTable table, byte[] prefix, byte[] from) {
         this(overlays, view, table, prefix, from, false);
     }
 
-    /** In reverse, it descends from the last key below {@code start}. */
+    /** A reverse cursor descends from the last key below {@code start}. */
     MergingCursor(
             OverlayStack overlays,
             ReadView view,
@@ -81,7 +81,7 @@ final class MergingCursor implements AutoCloseable {
         return hasPrefix ? bytes : null;
     }
 
-    /** Goes to the next row; false at the end. */
+    /** Advances to the next row, and returns false at the end. */
     boolean next() {
         if (isAtTableRow) {
             tableKey = readTableKey(reverse ? cursor.previous() : cursor.next());
@@ -107,12 +107,14 @@ final class MergingCursor implements AutoCloseable {
         return isAtTableRow || isAtOverlayRow;
     }
 
-    /** The row's key. */
     byte[] key() {
         return key;
     }
 
-    /** The row's value, good until the walk goes on, or null where it is removed. */
+    /**
+     * Returns the row's value, which is valid until the cursor moves, or null if the row is
+     * removed.
+     */
     @Nullable ByteBuffer value() {
         if (!isAtOverlayRow) {
             return cursor.value();

@@ -20,7 +20,7 @@ final class MergingIterator implements Iterator<byte[]> {
     private final List<byte @Nullable []> heads = new ArrayList<>();
 
     /**
-     * @param runs each by the unsigned order of its keys, descending if {@code reverse}
+     * @param runs iterators in unsigned byte order, descending if {@code reverse}
      */
     MergingIterator(List<Iterator<byte[]>> runs, boolean reverse) {
         this.order = KeyRange.order(reverse);

@@ -19,10 +19,16 @@ import org.jspecify.annotations.Nullable;
  */
 sealed interface Overlay permits WriteBatch, Memtable {
 
-    /** The record under a key, or null if what lies beneath has the last word. */
+    /**
+     * Returns the key's record, or null if this layer has no entry and the caller must check the
+     * layers below.
+     */
     @Nullable RecordLookup record(byte[] recordKey);
 
-    /** The row under a key, or null if what lies beneath has the last word. */
+    /**
+     * Returns the key's row, or null if this layer has no entry and the caller must check the
+     * layers below.
+     */
     @Nullable Row row(ShardTable table, byte[] key);
 
     /**
@@ -31,7 +37,10 @@ sealed interface Overlay permits WriteBatch, Memtable {
      */
     List<Iterator<byte[]>> keys(ShardTable table, byte[] start, boolean reverse);
 
-    /** Those for whom it may have hints that the ledger does not count yet. */
+    /**
+     * Returns the target nodes of this layer's unsynced hints, which the shard's hint counts do not
+     * include yet.
+     */
     SortedSet<NodeId> unsyncedHintTargets();
 
     boolean isEmpty();

@@ -16,10 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 record OverlayStack(List<Overlay> layers) {
 
-    /** Nothing does. */
     static final OverlayStack EMPTY = new OverlayStack(List.of());
 
-    /** The same with another layer over it. */
     OverlayStack withTop(Overlay topLayer) {
         List<Overlay> newLayers = new ArrayList<>(layers.size() + 1);
         newLayers.add(topLayer);
@@ -27,7 +25,7 @@ record OverlayStack(List<Overlay> layers) {
         return new OverlayStack(newLayers);
     }
 
-    /** The record under a key, or null if LMDB has the last word. */
+    /** Returns the key's record, or null if no overlay has it and the caller must read LMDB. */
     @Nullable RecordLookup get(byte[] recordKey) {
         for (Overlay layer : layers) {
             RecordLookup lookup = layer.record(recordKey);
@@ -38,7 +36,7 @@ record OverlayStack(List<Overlay> layers) {
         return null;
     }
 
-    /** The row under a key, or null if LMDB has the last word. */
+    /** Returns the key's row, or null if no overlay has it and the caller must read LMDB. */
     @Nullable Row row(ShardTable table, byte[] key) {
         for (Overlay layer : layers) {
             Row row = layer.row(table, key);

@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class PackedRows {
 
-    /** About what a row takes outside the pack: in the hash table, and in the two orders. */
+    /**
+     * The estimated memory for each row outside the arena: in the hash table, the insertion order
+     * and the key order.
+     */
     static final int INDEX_BYTES_PER_ROW = 64;
 
     private static final int INITIAL_SLOTS = 16;
@@ -25,12 +28,15 @@ final class PackedRows {
     private final KeyedHash hash;
     private final StampedLock lock = new StampedLock();
 
-    /** The hash table, at most half full: a key's newest row, and the key's hash. */
+    /**
+     * The hash table, which is at most half full. It holds the address of each key's latest row,
+     * and {@code hashes} holds the key's hash.
+     */
     private long[] slots = new long[INITIAL_SLOTS];
 
     private int[] hashes = new int[INITIAL_SLOTS];
 
-    /** Each key's first row, in the order in which they came. */
+    /** The address of each key's first row, in insertion order. */
     private long[] insertionOrder = new long[INITIAL_SLOTS / 2];
 
     private volatile int size;
@@ -43,11 +49,11 @@ final class PackedRows {
     }
 
     /**
-     * Keeps a copy of a row. It takes the room of the key's last one if it fits, so that a key
-     * which is written again and again does not fill the memory.
+     * Stores a copy of a row. It overwrites the key's previous row in place if it fits, so that a
+     * hot key does not fill the arena.
      *
-     * @param value null where it is removed
-     * @return whether it took that room
+     * @param value the value, or null to mark the row as removed
+     * @return whether the row was overwritten in place
      */
     boolean put(byte[] key, @Nullable ByteBuffer value) {
         int keyHash = hash.of(key);
@@ -71,12 +77,15 @@ final class PackedRows {
         return fits;
     }
 
-    /** A key's newest row, or {@link RowArena#NONE}. Only where nothing is put meanwhile. */
+    /**
+     * Returns the address of the key's latest row, or {@link RowArena#NONE}. Must not run
+     * concurrently with {@link #put}.
+     */
     long find(byte[] key) {
         return slots[slotOf(key, hash.of(key))];
     }
 
-    /** The slot that has the key, or the free one that would. */
+    /** Returns the key's slot, or the free slot in which to insert it. */
     private int slotOf(byte[] key, int keyHash) {
         int mask = slots.length - 1;
         int slot = keyHash & mask;
@@ -116,10 +125,10 @@ final class PackedRows {
     }
 
     /**
-     * What a reading makes of a key's row, or null where the key has none.
+     * Returns the key's decoded row, or null if there is no row.
      *
-     * @param decoder is given the value where it lies, or null where the row is removed; the writer
-     *     waits for it, and may overwrite the value afterwards
+     * @param decoder receives a view of the value, or null if the row is removed; it runs under the
+     *     read lock, and must not keep the view
      */
     <T> @Nullable T get(byte[] key, Function<@Nullable ByteBuffer, T> decoder) {
         if (size == 0) {
@@ -136,8 +145,9 @@ final class PackedRows {
     }
 
     /**
-     * The order of all keys so far. Several threads may sort the same ones, which does no harm. Its
-     * rows stand for their keys alone, since a value may have outgrown its first room.
+     * Returns the sorted index of all keys so far. Concurrent callers may sort the same keys, which
+     * is harmless. Use the index's rows only for their keys, because a value that grew may have
+     * moved to another row.
      */
     SortedKeyIndex sortedIndex() {
         SortedKeyIndex cachedIndex = sortedIndex;

@@ -50,19 +50,22 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads pages of the tables from one snapshot. Each kind of scan only decodes rows for one bounded
- * walk.
+ * Reads pages of the tables from one snapshot. All scan types share one bounded loop, and differ
+ * only in their key range and row decoder.
  */
 final class PageReader {
 
-    /** The least that a key costs in a listing, which bounds a step among many deleted keys. */
+    /**
+     * The minimum that each key counts against a page's byte limit, which bounds the work when many
+     * keys are deleted.
+     */
     private static final long MIN_BYTES_PER_KEY = 16L << 10;
 
     private static final long MAX_LISTING_PAGE_BYTES = 1_000 * MIN_BYTES_PER_KEY;
 
     private static final long MAX_FOLD_SCAN_PAGE_BYTES = 1L << 20;
 
-    /** Keeps a page of changes within the smallest frame between nodes. */
+    /** Keeps a page of changes within the smallest allowed message size between nodes. */
     private static final int MAX_CONTEXT_DOTS = 16_384;
 
     private final OverlayStack overlays;
@@ -70,7 +73,7 @@ final class PageReader {
     private final Rows rows;
 
     /**
-     * @param overlays taken before the view was opened
+     * @param overlays must be obtained before the view is opened
      */
     PageReader(OverlayStack overlays, ReadView view) {
         this.overlays = overlays;
@@ -79,10 +82,10 @@ final class PageReader {
     }
 
     /**
-     * The keys to walk through.
+     * The keys to scan.
      *
-     * @param from the least key, or in reverse the exclusive upper bound
-     * @param isBeforeEnd false from the first key after the range
+     * @param from the inclusive lower bound, or the exclusive upper bound of a reverse scan
+     * @param isBeforeEnd returns false for the first key after the range
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Range(
@@ -96,7 +99,10 @@ final class PageReader {
             this(table, prefix, from, isBeforeEnd, false);
         }
 
-        /** The rows whose keys are {@code rowPrefix} followed by a key of the range. */
+        /**
+         * Returns the range of rows whose keys are {@code rowPrefix} followed by a key in {@code
+         * keys}.
+         */
         static Range of(ShardTable table, byte[] rowPrefix, KeyRange keys) {
             byte[] lower = concat(rowPrefix, keys.lowerBound());
             byte[] upper = concat(rowPrefix, keys.upperBound());
@@ -128,7 +134,10 @@ final class PageReader {
         }
     }
 
-    /** A decoded row. Without an entry, it only advances the walk. */
+    /**
+     * A decoded row. If the entry is null, the row is skipped but still advances the scan's
+     * position.
+     */
     private record Decoded<E, C>(@Nullable E entry, C position, long bytes) {}
 
     private interface Decoder<E, C> {
@@ -187,7 +196,8 @@ final class PageReader {
                     case RangeScan.OfRecords scan -> recordRange(scan);
                     case StampScan scan -> new ChangeIndexRows(rows).stamps(scan);
                     case ChangeScan _, RangeScan.OfRegisters _ ->
-                            throw new IllegalArgumentException("this scan needs two views");
+                            throw new IllegalArgumentException(
+                                    "this scan needs two snapshots, so BackgroundReader must run it");
                 };
     }
 
@@ -293,7 +303,10 @@ final class PageReader {
         E decode(Key key, byte[] recordKey, @Nullable ByteBuffer value);
     }
 
-    /** A collection is in key order in the table itself, which saves a lookup for each key. */
+    /**
+     * The keys of one collection share a hash, so they are already sorted in the table. Other
+     * ranges go through the listing index, with a lookup for each key.
+     */
     private <E> Page<E, Key> readInKeyOrder(
             RangeScan<?> scan, ShardTable table, ShardTable index, EntryDecoder<E> decoder) {
         KeyRange keys = scan.keys();
@@ -497,7 +510,7 @@ final class PageReader {
                 });
     }
 
-    /** Skips the row whose key is the bare prefix: the partition's own cell. */
+    /** Skips the partition-wide row, whose key is just the prefix. */
     private static Range range(ShardTable table, PartitionId partition, @Nullable Key after) {
         byte[] prefix = RowKeys.partition(partition);
         return Range.after(
@@ -515,7 +528,7 @@ final class PageReader {
         Decoder<HintScan.Entry, Long> decoder =
                 (row, value) -> {
                     long order = ByteBuffer.wrap(row).getLong(row.length - Long.BYTES);
-                    corruptOrders.add(order); // unless it can be decoded
+                    corruptOrders.add(order); // removed again if decoding succeeds
                     HintCodec.OrderIndexRow indexRow = HintCodec.decodeRow(value);
                     corruptOrders.remove(order);
                     Slot.Hint slot = new Slot.Hint(scan.target(), indexRow.key());

@@ -74,7 +74,10 @@ final class PointReader {
         }
     }
 
-    /** The record with all hints under its key; as cheap as a read where the shard has none. */
+    /**
+     * Returns the key's record merged with all its hints. This costs no more than a plain read if
+     * the shard has no hints.
+     */
     @Nullable RecordLookup readWithHints(Key key) {
         reads.increment();
         return buffers.readAtomically(() -> {
@@ -86,7 +89,10 @@ final class PointReader {
         });
     }
 
-    /** Whoever may have hints; the ledger tells of those that are synced. */
+    /**
+     * Returns the nodes for which this shard may have hints. The summary covers synced hints, and
+     * the overlays cover unsynced ones.
+     */
     private SortedSet<NodeId> hintTargets(OverlayStack overlays) {
         SortedSet<NodeId> targets = Collections.emptySortedSet();
         SortedMap<NodeId, HintBacklog> hints = groupCommit.sideTableSummary().hints();
@@ -112,10 +118,10 @@ final class PointReader {
         });
     }
 
-    /** A key's cell and its partition's cell, read atomically. */
+    /** A key's register row and the partition-wide row, read atomically. */
     record RegisterRowPair(RegisterRow partitionRow, RegisterRow keyRow) {}
 
-    /** The cells that a key is about, as far as they are synced. */
+    /** Reads only synced data. */
     @Nullable RegisterRowPair readRegister(Key key) {
         reads.increment();
         PartitionId partition = partitioner.of(key);
@@ -141,7 +147,7 @@ final class PointReader {
         }
     }
 
-    /** How many were asked for. */
+    /** Returns the number of reads so far. */
     long reads() {
         return reads.sum();
     }

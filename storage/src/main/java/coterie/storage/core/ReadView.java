@@ -25,7 +25,7 @@ final class ReadView implements AutoCloseable, Rows {
     }
 
     /**
-     * Takes the view, to be given back by {@link #close}.
+     * Opens a snapshot, which {@link #close} releases.
      *
      * @throws ClosedStoreException if the store has been closed
      */
@@ -39,13 +39,15 @@ final class ReadView implements AutoCloseable, Rows {
         view.close();
     }
 
-    /** What the tables hold under a record's key. */
     RecordLookup record(byte[] recordKey) {
         ByteBuffer stored = view.get(ShardTable.RECORDS, recordKey);
         return stored == null ? RecordLookup.Missing.MISSING : decode(recordKey, stored);
     }
 
-    /** The record in these bytes, which are good until the view ends. */
+    /**
+     * Decodes a stored record, and reports it if it is corrupt. The buffer is valid only while the
+     * view is open.
+     */
     RecordLookup decode(byte[] recordKey, ByteBuffer stored) {
         try {
             return new RecordLookup.Found(RecordCodec.decode(stored));
@@ -56,12 +58,11 @@ final class ReadView implements AutoCloseable, Rows {
         }
     }
 
-    /** The key in the bytes of a record's key. */
     static Key keyOf(byte[] recordKey) throws MalformedException {
         return KeyCodec.decodeRecordKey(ByteBuffer.wrap(recordKey));
     }
 
-    /** A cursor over a table in this view; to be closed before the view is. */
+    /** Opens a cursor, which must be closed before this view. */
     SortedTables.Cursor cursor(ShardTable table) {
         return view.cursor(table);
     }

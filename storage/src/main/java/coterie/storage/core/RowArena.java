@@ -8,17 +8,13 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An arena that stores rows in a few large arrays, and identifies each row by a numeric address.
- * Rows wait seconds for LMDB, which is too long for the garbage collector's young generation and
- * too short for its old one. A sufficiently large array is not copied between the generations, and
- * contains no references to trace.
+ * An arena that stores rows in a few large arrays (chunks), and identifies each row by a numeric
+ * address. Rows wait seconds for LMDB, which is too long for the garbage collector's young
+ * generation and too short for its old one. A sufficiently large array is not copied between the
+ * generations, and contains no references to trace.
  *
- * <pre>
- * u32  bytes of the key
- * u32  bytes of room for the value
- * u32  bytes of the value; all bits set where the row is removed
- * …    the key, then the room
- * </pre>
+ * <p>A row consists of a u32 key length, a u32 value capacity, a u32 value length (all bits set if
+ * the row is removed), the key, and the space for the value.
  *
  * <p>One thread adds rows and replaces values. Keys never change, so any thread may read them.
  * Reading a value requires the lock of the object that holds its address.
@@ -29,19 +25,22 @@ final class RowArena {
     static final long NONE = 0;
 
     /**
-     * ZGC leaves objects above 4 MiB where they are, and gives each a multiple of 2 MiB. This one
-     * fills that with its header.
+     * ZGC does not move objects above 4 MiB, and allocates them in multiples of 2 MiB. This size
+     * plus the array header fits in 6 MiB.
      */
     static final int MAX_CHUNK_BYTES = (6 << 20) - 64;
 
-    /** A record grows by about so much when three more replicas have coordinated a write of it. */
+    /**
+     * Extra capacity for each value. A record grows by about this much when three more replicas
+     * appear in its vector clock.
+     */
     static final int VALUE_HEADROOM_BYTES = 56;
 
     private static final int FIRST_CHUNK_BYTES = 64 << 10;
 
     /**
-     * A new array is this part of all so far, and holds at least so many rows. So little memory
-     * lies unused, which no bound counts.
+     * A new chunk's size is the arena's size divided by this number, and a shared chunk holds at
+     * least this many rows. Both rules limit unused space, which no memory limit accounts for.
      */
     private static final int GROWTH_DIVISOR = 4;
 
@@ -53,7 +52,7 @@ final class RowArena {
     private static final VarHandle INTS =
             MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.nativeOrder());
 
-    /** The first one is empty, so that no row has the address {@link #NONE}. */
+    /** The first chunk is empty, so that no row has the address {@link #NONE}. */
     private volatile byte[][] chunks = {{}};
 
     private int currentChunk;
@@ -61,9 +60,9 @@ final class RowArena {
     private long bytes;
 
     /**
-     * Keeps a copy of a row, and returns its address.
+     * Stores a copy of a row, and returns its address.
      *
-     * @param value null where it is removed
+     * @param value the value, or null to mark the row as removed
      */
     long add(byte[] key, @Nullable ByteBuffer value) {
         int capacity =
@@ -116,13 +115,13 @@ final class RowArena {
         return offset(row) + KEY_OFFSET + (int) INTS.get(chunk, offset(row));
     }
 
-    /** Whether a row has room for another value. */
+    /** Whether the value fits in the row's capacity. */
     boolean fits(long row, @Nullable ByteBuffer value) {
         return value == null
                 || value.remaining() <= (int) INTS.get(chunk(row), offset(row) + CAPACITY_OFFSET);
     }
 
-    /** Puts a copy of a value, which must fit, in the place of a row's own. */
+    /** Overwrites the row's value in place. The new value must fit. */
     void replace(long row, @Nullable ByteBuffer value) {
         if (!fits(row, value)) {
             throw new IllegalArgumentException("the value would overwrite the next row");
@@ -134,7 +133,7 @@ final class RowArena {
         }
     }
 
-    /** A row's value where it lies, or null if the row is removed. */
+    /** Returns a view of the row's value, or null if the row is removed. */
     @Nullable ByteBuffer value(long row) {
         byte[] chunk = chunk(row);
         int length = (int) INTS.get(chunk, offset(row) + LENGTH_OFFSET);
@@ -154,7 +153,7 @@ final class RowArena {
                 chunk, offset(row) + KEY_OFFSET, keyEnd(chunk, row), key, 0, key.length);
     }
 
-    /** What all rows take. Asked by the thread that adds them. */
+    /** Returns the total size of all rows. Only the thread that adds rows may call it. */
     long bytes() {
         return bytes;
     }

@@ -35,11 +35,11 @@ public final class ShardCopy {
 
     private record Row(ShardTable table, ByteBuffer key, ByteBuffer value) {}
 
-    /** Writes all that an open view shows. */
+    /** Writes all rows of an open view. */
     public static void write(SortedTables.View view, OutputStream stream) throws IOException {
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream));
         byte[] buffer = new byte[8_192];
-        // A restored shard computes its trees from the records that it really has.
+        // Skip the Merkle trees, which a restored shard recomputes from its records.
         for (ShardTable table : EnumSet.complementOf(EnumSet.of(ShardTable.TREES))) {
             try (SortedTables.Cursor cursor = view.cursor(table)) {
                 for (boolean found = cursor.seek(new byte[1]); found; found = cursor.next()) {
@@ -67,12 +67,12 @@ public final class ShardCopy {
     }
 
     /**
-     * Fills empty tables. The shard will start under a new incarnation, and as one that may have
-     * forgotten something.
+     * Restores the rows into empty tables. The shard will start under a new incarnation, and is
+     * marked as having possibly lost data.
      *
-     * @param isSingleNodeRestore whether the other replicas have gone on since. It then keeps no
-     *     hint, which may be older than a forgotten deletion, and no cell, since it has forgotten
-     *     promises
+     * @param isSingleNodeRestore whether the other replicas have kept running since the copy was
+     *     made. If so, hints are skipped because they may predate a purged tombstone, and registers
+     *     are skipped because their later Paxos promises are lost
      */
     public static void restore(InputStream stream, Target target, boolean isSingleNodeRestore)
             throws IOException {

@@ -54,7 +54,7 @@ public final class ShardCopyReader {
         return key;
     }
 
-    /** Reads the row's value; at most once. */
+    /** Reads the row's value. Call it at most once for each row. */
     public byte[] value() throws IOException {
         int length = unreadValueBytes;
         unreadValueBytes = 0;

@@ -9,14 +9,14 @@ import java.util.zip.CRC32C;
 /**
  * The persistent metadata of a shard, stored with each LMDB commit and each commit log entry.
  *
- * @param incarnation the random id under which the shard issues dots
+ * @param incarnation the random id under which the shard issues dots (write identifiers)
  * @param sequence the last dot's counter, 0 if none was issued
  * @param isCleanShutdown whether the shard shut down cleanly, so that no later commit can have been
  *     lost
  * @param commitNumber the number of the commit that stored this state, from 1, which is also the
  *     number of its log entry
- * @param mayHaveLostData whether the shard was created empty, and may have lost all its data,
- *     without this having been acknowledged yet
+ * @param mayHaveLostData whether the shard is new, restored or was corrupt, and the necessary
+ *     repairs have not been recorded yet
  * @param runId the random number that marks the log entries written since the last start
  */
 public record ShardState(
@@ -32,8 +32,9 @@ public record ShardState(
     private static final int FORMAT_WITHOUT_RUN_ID = 2;
 
     /**
-     * Layout: u8 format, u32 CRC-32C of all that follows, u64 incarnation, u64 sequence, u8 clean,
-     * u64 commits, u8 started empty, u64 run. Format 1 ends after clean, format 2 before run.
+     * Layout: u8 format, u32 CRC-32C of all that follows, u64 incarnation, u64 sequence, u8
+     * isCleanShutdown, u64 commitNumber, u8 mayHaveLostData, u64 runId. Format 1 ends after {@code
+     * isCleanShutdown}, and format 2 ends before {@code runId}.
      */
     byte[] encode() {
         Output out = new Output();
@@ -73,7 +74,6 @@ public record ShardState(
                 incarnation, sequence, isCleanShutdown, commitNumber, mayHaveLostData, runId);
     }
 
-    /** The same of a shard that may have forgotten what it held. */
     ShardState withPossibleDataLoss() {
         return new ShardState(incarnation, sequence, isCleanShutdown, commitNumber, true, runId);
     }

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  */
 final class ShardTrees {
 
-    /** The most requests that are answered between two commits. */
+    /** The maximum number of tree requests that are served between two commits. */
     static final int MAX_TASKS_PER_ITERATION = 64;
 
     private final Tables tables;
@@ -29,7 +29,10 @@ final class ShardTrees {
     private final TreeUpdater treeUpdater;
     private final TreeGrowth growth;
 
-    /** False while the saved trees lack a change, so that the next checkpoint has to save all. */
+    /**
+     * Whether the last checkpoint was saved. If not, the next checkpoint must include all
+     * partitions.
+     */
     private boolean isLastCheckpointSaved;
 
     ShardTrees(
@@ -45,7 +48,6 @@ final class ShardTrees {
         this.runtime = runtime;
     }
 
-    /** The group is synced. */
     void onGroupSynced(WriteBatch group) {
         tables.corruptionReports().drainTo(treeUpdater);
         for (WriteBatch.Entry entry : group.entries()) {
@@ -56,8 +58,8 @@ final class ShardTrees {
     }
 
     /**
-     * Answers what is asked, all of it or until updates wait. A step of a rehash is the last answer
-     * of a turn.
+     * Serves a bounded number of queued tree requests. A rehash step is expensive, so it ends the
+     * iteration.
      *
      * @param commit the number of the last commit
      */
@@ -105,7 +107,7 @@ final class ShardTrees {
         return treeUpdater.rehash(rehash, scan -> read(scan, buffers.syncedOverlays()));
     }
 
-    /** Nobody is left to answer: whoever waits is told so. */
+    /** Completes all queued tree requests with null, because the writer is stopping. */
     void rejectQueuedTasks(UpdateQueue queue) {
         for (TreeTask task = queue.pollTreeTask(); task != null; task = queue.pollTreeTask()) {
             Consumer<?> listener = task.listener();
@@ -114,9 +116,9 @@ final class ShardTrees {
     }
 
     /**
-     * The trees that the last saved checkpoint lacks.
+     * Returns a checkpoint of the trees that have changed since the last saved checkpoint.
      *
-     * @param state as of the last commit
+     * @param state the shard's state after the last commit
      */
     TreeCheckpoint checkpoint(ShardState state) {
         tables.corruptionReports().drainTo(treeUpdater);
@@ -126,12 +128,14 @@ final class ShardTrees {
         return TreeCheckpoint.of(treeUpdater, unsaved, state);
     }
 
-    /** The last checkpoint is in the tables. */
     void onCheckpointSaved() {
         isLastCheckpointSaved = true;
     }
 
-    /** The first commit after a start. The trees are left out if there is no room for them. */
+    /**
+     * Stores the state and the trees. If that fails, for example on a full disk, stores only the
+     * state.
+     */
     void commitAtStartup(ShardState state) throws IOException {
         try {
             tables.replaceTrees(state, checkpoint(state)::save);
@@ -143,7 +147,7 @@ final class ShardTrees {
         }
     }
 
-    /** The last commit of a clean shutdown, likewise. */
+    /** Like {@link #commitAtStartup}, but for the last commit of a clean shutdown. */
     void commitAtShutdown(ShardState state) throws IOException {
         isLastCheckpointSaved = false;
         try {

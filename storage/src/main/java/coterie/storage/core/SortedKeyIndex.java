@@ -13,7 +13,6 @@ import java.util.stream.IntStream;
  */
 final class SortedKeyIndex {
 
-    /** The most rows of the short run. */
     static final int MAX_SHORT_RUN_ROWS = 1 << 10;
 
     private static final long[] NO_ROWS = {};
@@ -22,7 +21,7 @@ final class SortedKeyIndex {
     private final long[] longRun;
     private final long[] shortRun;
 
-    /** Of no rows. */
+    /** Creates an empty index. */
     SortedKeyIndex(RowArena arena) {
         this(arena, NO_ROWS, NO_ROWS);
     }
@@ -37,7 +36,7 @@ final class SortedKeyIndex {
         return longRun.length + shortRun.length;
     }
 
-    /** The same with more rows, which come in any order. */
+    /** Returns a copy that includes the new rows, which need not be sorted. */
     SortedKeyIndex withRows(long[] newRows) {
         long[] mergedRows = merge(shortRun, sorted(newRows));
         return mergedRows.length <= MAX_SHORT_RUN_ROWS
@@ -63,9 +62,11 @@ final class SortedKeyIndex {
                 .iterator();
     }
 
-    /** The keys are copied, since copies lie side by side and the rows all over the memory. */
+    /**
+     * Sorts copies of the keys for cache locality, because the rows are scattered across the arena.
+     */
     private long[] sorted(long[] rows) {
-        @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+        @SuppressWarnings("ArrayRecordComponent") // never compared
         record KeyedRow(byte[] key, long row) {}
         return Arrays.stream(rows)
                 .mapToObj(row -> new KeyedRow(arena.key(row), row))

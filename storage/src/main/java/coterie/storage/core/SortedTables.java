@@ -14,11 +14,11 @@ public interface SortedTables extends AutoCloseable {
 
     /** The readers of the tables. Each has its own view, and is used by one thread at a time. */
     enum Reader {
-        /** Reads of single keys. */
+        /** Point reads on the shard's event loop. */
         MAILBOX,
         /** Scans and listings. */
         BACKGROUND,
-        /** Whoever changes the shard. */
+        /** Reads by the shard's writer thread. */
         WRITER
     }
 
@@ -26,28 +26,33 @@ public interface SortedTables extends AutoCloseable {
     interface View {
 
         /**
-         * Looks at the tables as the last transaction left them.
+         * Takes a snapshot of the last committed transaction.
          *
-         * @throws ClosedStoreException if they have been closed
+         * @throws ClosedStoreException if the tables have been closed
          */
         void open();
 
         void close();
 
-        /** The value under a key, good until the next request, or null. */
+        /**
+         * Returns the key's value, or null. The buffer is valid until the next call on this view.
+         */
         @Nullable ByteBuffer get(ShardTable table, byte[] key);
 
-        /** A cursor before the first row; to be closed before the view is. */
+        /**
+         * Opens a cursor that is positioned before the first row. It must be closed before the
+         * view.
+         */
         Cursor cursor(ShardTable table);
     }
 
     /** A position in a table. Its key and value are valid until it moves. */
     interface Cursor extends AutoCloseable {
 
-        /** Goes to the first row whose key is not less; false if there is none. */
+        /** Moves to the first row at or after the key, and returns false if there is none. */
         boolean seek(byte[] key);
 
-        /** Goes to the last row whose key is less; false if there is none. */
+        /** Moves to the last row before the key, and returns false if there is none. */
         boolean seekBefore(byte[] key);
 
         boolean next();
@@ -65,7 +70,7 @@ public interface SortedTables extends AutoCloseable {
     /** Receives the changes of a transaction. */
     interface Transaction {
 
-        /** Puts a row there, or in the place of one, with the bytes from there on as its value. */
+        /** Inserts or replaces a row, whose value is the given range of {@code bytes}. */
         void put(ShardTable table, byte[] key, byte[] bytes, int offset, int length);
 
         void remove(ShardTable table, byte[] key);
@@ -77,23 +82,29 @@ public interface SortedTables extends AutoCloseable {
     View view(Reader reader);
 
     /**
-     * Makes one transaction, and syncs it.
+     * Runs and syncs one transaction.
      *
-     * @param changes run again where the tables had to be made larger first
-     * @throws IOException if nothing was stored, unless it was the very end of the sync that failed
+     * @param changes is run again if the memory map had to grow
+     * @throws IOException if the commit failed; nothing is stored unless the failure came at the
+     *     very end of the sync
      */
     void commit(Consumer<Transaction> changes) throws IOException;
 
-    /** How the tables are filled, as a reader sees it that has not opened its view. */
+    /** Returns the space usage. It uses the reader's view, which must not be open. */
     TableUsage usage(Reader reader);
 
-    /** Where the last page ends, see {@link TableUsage}. Quickly answered; the writer asks. */
+    /**
+     * Returns the end offset of the last page; see {@link TableUsage}. This is a cheap call for the
+     * writer.
+     */
     long endBytes();
 
-    /** Up to where they may grow before they have to be made larger. */
+    /**
+     * Returns the current size of the memory map, up to which the tables can grow without a resize.
+     */
     long mapBytes();
 
-    /** Waits for readers to leave, and closes. */
+    /** Waits for open views to be released, and then closes the tables. */
     @Override
     void close();
 }

@@ -19,9 +19,9 @@ import java.time.Duration;
  * @param queue the limits of each writer's queue
  * @param maxHintBytes the maximum size of the hints for one target, divided evenly among the shards
  * @param memtableBytes the bytes of logged records that each shard buffers in memory before
- *     flushing them to the tables; the same amount again may be in a flush
- * @param maxPrunableEntries the maximum number of idle entries that a record's context keeps
- *     permanently; see {@link coterie.storage.Purge}
+ *     flushing them to the tables; a flush in progress may hold as many more
+ * @param maxPrunableEntries the number of unneeded entries above which a record's causal context is
+ *     pruned; see {@link coterie.storage.Purge}
  * @param recordsPerLeaf the mean number of records above which the leaves of a Merkle tree are
  *     split
  */
@@ -50,8 +50,8 @@ public record StorageSettings(
         requireAtLeast("storage.sync-interval in milliseconds", 1, syncInterval.toMillis());
         requireAtLeast("storage.reserve", 0, reserveBytes);
         requireAtLeast("hints.max-bytes", 0, maxHintBytes);
-        requireAtLeast("the overlay's bytes", 1, memtableBytes);
-        requireAtLeast("the records of a leaf", 1, recordsPerLeaf);
+        requireAtLeast("memtableBytes", 1, memtableBytes);
+        requireAtLeast("recordsPerLeaf", 1, recordsPerLeaf);
     }
 
     /**
@@ -67,7 +67,7 @@ public record StorageSettings(
          */
         public MapSize {
             requireAtLeast("the initial map size", MIB, initialBytes);
-            requireAtLeast("the greatest map size", initialBytes, maxBytes);
+            requireAtLeast("the maximum map size", initialBytes, maxBytes);
         }
     }
 
@@ -83,8 +83,8 @@ public record StorageSettings(
          * @throws IllegalArgumentException naming the bound that is out of range
          */
         public QueueBounds {
-            requireAtLeast("the queue's updates", 1, updates);
-            requireAtLeast("the queue's bytes", 1, bytes);
+            requireAtLeast("the queue's update limit", 1, updates);
+            requireAtLeast("the queue's byte limit", 1, bytes);
         }
     }
 
@@ -95,7 +95,6 @@ public record StorageSettings(
         }
     }
 
-    /** What holds where nothing else is said. */
     public static StorageSettings defaults(int shards) {
         return new StorageSettings(
                 shards,
@@ -110,7 +109,6 @@ public record StorageSettings(
                 1_024);
     }
 
-    /** The same with another durability. */
     public StorageSettings withDurability(Durability newDurability, Duration interval) {
         return new StorageSettings(
                 shards,
@@ -125,40 +123,33 @@ public record StorageSettings(
                 recordsPerLeaf);
     }
 
-    /** The same with another reserve for each shard. */
     public StorageSettings withReserveBytes(long bytes) {
         return with(bytes, mapSize, queue, maxHintBytes, memtableBytes, maxPrunableEntries);
     }
 
-    /** The same with another size of the map of each shard. */
     public StorageSettings withMapSize(long initialBytes, long maxBytes) {
         MapSize newMap = new MapSize(initialBytes, maxBytes);
         return with(reserveBytes, newMap, queue, maxHintBytes, memtableBytes, maxPrunableEntries);
     }
 
-    /** The same with other bounds of the writer's queue of each shard. */
     public StorageSettings withQueue(int updates, long bytes) {
         QueueBounds newQueue = new QueueBounds(updates, bytes);
         return with(
                 reserveBytes, mapSize, newQueue, maxHintBytes, memtableBytes, maxPrunableEntries);
     }
 
-    /** The same with another bound for the hints of a target. */
     public StorageSettings withMaxHintBytes(long bytes) {
         return with(reserveBytes, mapSize, queue, bytes, memtableBytes, maxPrunableEntries);
     }
 
-    /** The same with another bound for what gathers before it goes into the tables. */
     public StorageSettings withMemtableBytes(long bytes) {
         return with(reserveBytes, mapSize, queue, maxHintBytes, bytes, maxPrunableEntries);
     }
 
-    /** The same with other contexts. */
     public StorageSettings withMaxPrunableEntries(int entries) {
         return with(reserveBytes, mapSize, queue, maxHintBytes, memtableBytes, entries);
     }
 
-    /** The same with another size of Merkle tree leaves. */
     public StorageSettings withRecordsPerLeaf(int records) {
         return new StorageSettings(
                 shards,

@@ -40,22 +40,19 @@ public final class Tables {
         writerView = new ReadView(this, store.view(Reader.WRITER));
     }
 
-    /** For reads of single keys. */
     ReadView pointReadView() {
         return pointReadView;
     }
 
-    /** For scans and listings. */
     ReadView scanView() {
         return scanView;
     }
 
-    /** For the writer. */
     ReadView writerView() {
         return writerView;
     }
 
-    /** The stored state, or null if there is none or it is damaged. */
+    /** Returns the stored state, or null if it is missing or corrupt. */
     @Nullable ShardState readState() {
         try (ReadView view = writerView.open()) {
             ByteBuffer bytes = view.get(ShardTable.SHARD, STATE_KEY);
@@ -66,7 +63,7 @@ public final class Tables {
         }
     }
 
-    /** The rows of the trees, as they were last saved. */
+    /** Returns the rows of the saved Merkle trees. */
     SortedMap<byte[], ByteBuffer> readTrees() {
         SortedMap<byte[], ByteBuffer> rows = new TreeMap<>(Arrays::compareUnsigned);
         try (ReadView view = writerView.open()) {
@@ -84,7 +81,10 @@ public final class Tables {
         return rows;
     }
 
-    /** The first commit after a start, or the last one of a clean shutdown. */
+    /**
+     * Replaces the saved Merkle trees, and stores the state. Used at start-up and at a clean
+     * shutdown.
+     */
     void replaceTrees(ShardState state, Consumer<Transaction> trees) throws IOException {
         write(
                 state,
@@ -99,7 +99,7 @@ public final class Tables {
         store.commit(checkpoint::save);
     }
 
-    /** Stores the last rows of a batch, and the state. */
+    /** Stores the last chunk of a flush, together with the state. */
     void commit(Consumer<Transaction> rows, ShardState state) throws IOException {
         write(
                 state,
@@ -110,8 +110,8 @@ public final class Tables {
     }
 
     /**
-     * Stores some rows of the groups up to this one, and notes that a start must find all of those
-     * in the log.
+     * Stores one chunk of a flush, and a marker that recovery must find all log entries up to
+     * {@code lastCommit}.
      */
     void commitChunk(Consumer<Transaction> rows, long lastCommit) throws IOException {
         store.commit(transaction -> {
@@ -124,7 +124,7 @@ public final class Tables {
         });
     }
 
-    /** The last group of which they may hold a part without the rest, or 0. */
+    /** Returns the last commit number of an unfinished flush, or 0 if there is none. */
     long readPartialFlushCommit() {
         try (ReadView view = writerView.open()) {
             ByteBuffer bytes = view.get(ShardTable.SHARD, PARTIAL_FLUSH_KEY);
@@ -134,7 +134,7 @@ public final class Tables {
         }
     }
 
-    /** Stores a state alone. What a start must find in the log stays as it is noted. */
+    /** Stores only the state, and leaves the marker of an unfinished flush unchanged. */
     void commitState(ShardState state) throws IOException {
         write(state, _ -> {});
     }
@@ -155,7 +155,7 @@ public final class Tables {
         }
     }
 
-    /** How they are filled, see {@link SortedTables#usage}. */
+    /** See {@link SortedTables#usage}. */
     TableUsage usage(Reader reader) {
         return store.usage(reader);
     }
@@ -170,19 +170,19 @@ public final class Tables {
         return store.mapBytes();
     }
 
-    /** The keys of records with a wrong checksum, for the trees to know. */
+    /** Returns the queue of corrupt records that must be removed from the Merkle trees. */
     CorruptionReports corruptionReports() {
         return corruptionReports;
     }
 
-    /** Records found with a wrong checksum, each as often as it was met. */
+    /** Counts the reads that found corruption. A row counts each time it is read. */
     LongAdder corruptionCount() {
         return corruptionCount;
     }
 
     /**
-     * A row of another table cannot be read. Of a damaged cell whoever reads it is told, as often
-     * as it is read.
+     * Counts and logs a corrupt row. Records and registers are not logged, because every read
+     * reports their corruption to its caller.
      */
     void reportCorruption(ShardTable table, MalformedException cause) {
         corruptionCount.increment();

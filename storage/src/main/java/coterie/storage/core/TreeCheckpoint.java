@@ -16,22 +16,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Merkle trees of some partitions as of one commit, to be saved beside the unchanged trees of
- * the others.
+ * The Merkle trees of the changed partitions as of one commit. The saved trees of other partitions
+ * stay valid.
  *
- * <p>A checkpoint is saved before any record of its commits reaches the tables. After a crash the
- * tables therefore still have what each later log entry has replaced, and {@link TreeRecovery} can
- * update the trees from the log. A checkpoint that could not be saved needs no clean-up: once the
- * tables are ahead of the previous one, that is not used.
+ * <p>A checkpoint is saved before any record of its commits reaches the tables. After a crash, the
+ * tables therefore still have the records that later log entries replaced, and {@link TreeRecovery}
+ * can update the trees from the log. A failed save needs no clean-up, because recovery ignores a
+ * checkpoint that is older than the tables.
  */
 record TreeCheckpoint(CommitMarker marker, SortedMap<PartitionId, TreeSnapshot> images) {
 
     /**
-     * Fits one page. LMDB would extend its file for a longer row unless free pages were adjacent.
+     * The size of a row that fits in one LMDB page. A longer row needs adjacent free pages, and
+     * LMDB would grow its file if there were none.
      */
     private static final int CHUNK_BYTES = 4_064;
 
-    /** No partition has this number. */
+    /** A key that cannot collide with a partition number. */
     static final byte[] MARKER_KEY = {-1, -1};
 
     /** The commit as of which all saved trees are valid, and the run of the shard that made it. */
@@ -64,12 +65,18 @@ record TreeCheckpoint(CommitMarker marker, SortedMap<PartitionId, TreeSnapshot> 
         Tables.put(transaction, ShardTable.TREES, MARKER_KEY, marker.encode());
     }
 
-    /** In one row each and without the mark, as released versions expect them. */
+    /**
+     * Saves each partition's trees in a single row and omits the marker, which is the format that
+     * older releases can read.
+     */
     void saveAtShutdown(Transaction transaction) {
         saveTrees(transaction, Integer.MAX_VALUE);
     }
 
-    /** The last piece is shorter than the others, so that leftovers of longer trees are ignored. */
+    /**
+     * The last chunk is always shorter than a full one. It marks the end, so stale chunks from a
+     * larger tree are ignored.
+     */
     private void saveTrees(Transaction transaction, int chunkBytes) {
         Output row = new Output();
         images.forEach((partition, image) -> {
@@ -87,7 +94,9 @@ record TreeCheckpoint(CommitMarker marker, SortedMap<PartitionId, TreeSnapshot> 
         });
     }
 
-    /** Joins the saved pieces of a partition's trees. The result is empty if there are none. */
+    /**
+     * Concatenates the saved chunks of a partition's trees. The result is empty if there are none.
+     */
     static ByteBuffer joinChunks(SortedMap<byte[], ByteBuffer> rows, PartitionId partition) {
         Output joined = new Output();
         ByteBuffer row = rows.get(key(partition, 0));

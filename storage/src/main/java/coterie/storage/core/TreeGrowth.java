@@ -7,22 +7,28 @@ import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 
 /**
- * Decides how many leaves a partition's Merkle trees need. Hashes are uniform, so the distance
- * between the first few tells how many there are. A collection has one hash, and counts once
- * because no split could divide it.
+ * Decides how many leaves a partition's Merkle trees need. Key hashes are uniform, so the spacing
+ * of the first few gives an estimate of their total number. The keys of a collection share one hash
+ * and count once, because splitting a leaf cannot separate them.
  *
- * <p>It reads only the tables, because writes would wait while the memtable is sorted.
+ * <p>It reads only the tables, because sorting the memtable would delay writes.
  *
  * @param recordsPerLeaf the mean number of records above which leaves are split
  */
 record TreeGrowth(Tables tables, int recordsPerLeaf) {
 
-    /** Gives a standard error of an eighth. */
+    /**
+     * The number of hashes to sample, which gives the estimate a relative standard error of 1/8.
+     */
     private static final int SAMPLES = 64;
 
-    /** The current shape, or a deeper one. Only the writer calls it. */
+    /**
+     * Returns the current shape, or one with more leaves if the partition has outgrown it. Writer
+     * thread only.
+     */
     TreeShape targetShape(PartitionId partition, TreeShape current, long shardRecords) {
-        // The shard's size also limits the estimate, because clients can aim keys at the sample.
+        // Cap the estimate by the shard's size, because clients could choose keys that hash into
+        // the sampled range.
         long maxLeaves = shardRecords / recordsPerLeaf;
         if (maxLeaves <= current.leafCount()) {
             return current;
@@ -42,7 +48,7 @@ record TreeGrowth(Tables tables, int recordsPerLeaf) {
                 return found;
             }
         }
-        // Halved, because the differences are unsigned.
+        // Both differences are halved so that the unsigned values fit in a signed long.
         double sampledFraction =
                 (double) ((hash - range.first()) >>> 1)
                         / (double) ((range.last() - range.first()) >>> 1);

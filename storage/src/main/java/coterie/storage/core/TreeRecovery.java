@@ -40,7 +40,7 @@ final class TreeRecovery {
         this.log = log;
     }
 
-    /** The trees of the recovered tables. Those that could not be restored are not trusted. */
+    /** Returns the recovered trees. Trees that could not be restored are marked as untrusted. */
     TreeUpdater trees() {
         boolean isEmpty = tables.usage(Reader.WRITER).records() == 0;
         return trees == null || isEmpty ? new TreeUpdater(partitioner, isEmpty) : trees;
@@ -66,7 +66,7 @@ final class TreeRecovery {
         try {
             lastState = applyLogEntries(loaded, marker.commit(), storedState, tail);
         } catch (MalformedException _) {
-            return; // the replay reports it
+            return; // CommitLogReplay reports the corruption
         }
         if (lastState.commitNumber() > marker.commit()) {
             save(TreeCheckpoint.of(loaded, loaded.takeChangedPartitions(), lastState));
@@ -74,7 +74,7 @@ final class TreeRecovery {
         trees = lastState.commitNumber() >= marker.commit() ? loaded : null;
     }
 
-    /** The replay has found the log incomplete. */
+    /** Discards the trees, because the replay found that the log is incomplete. */
     void discard() {
         trees = null;
     }
@@ -89,7 +89,8 @@ final class TreeRecovery {
             try {
                 TreeCodec.TreesAtCommit saved = TreeCodec.decode(row);
                 if (!isCurrent.test(saved.commit()) || !loaded.restore(partition, saved.image())) {
-                    throw new MalformedException("trees of another commit or another shape");
+                    throw new MalformedException(
+                            "the saved trees have the wrong commit number or leaf count");
                 }
             } catch (MalformedException e) {
                 log.log(System.Logger.Level.WARNING, "the saved Merkle trees cannot be used", e);

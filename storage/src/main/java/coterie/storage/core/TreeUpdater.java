@@ -29,22 +29,24 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TreeUpdater {
 
-    /** About what a record takes besides its values. */
+    /** The estimated size of a record, excluding its values. */
     private static final long OVERHEAD_BYTES = 128;
 
     private final Partitioner partitioner;
     private final MerkleForest forest;
 
     /**
-     * @param empty whether the shard holds no record, so that there is nothing to compute before
-     *     the trees can be trusted
+     * @param empty whether the shard has no records, in which case the trees are trusted from the
+     *     start
      */
     public TreeUpdater(Partitioner partitioner, boolean empty) {
         this.partitioner = partitioner;
         this.forest = new MerkleForest(new TreeShape(partitioner), empty);
     }
 
-    /** What a record counts for, or null where there is none that can be read. */
+    /**
+     * Returns the record's contribution to the trees, or null if the record is missing or corrupt.
+     */
     public static @Nullable TreeContribution contributionOf(Key key, RecordLookup current) {
         return switch (current) {
             case RecordLookup.Found found -> contributionOf(key, found.record());
@@ -57,11 +59,11 @@ public final class TreeUpdater {
     }
 
     /**
-     * A commit changed a record.
+     * Updates the trees after a commit.
      *
-     * @param before what it counted for, see {@link #contributionOf}
-     * @param wasCorrupt whether there was one before that failed its checksum
-     * @param after the record, or null if it was removed
+     * @param before the old record's {@linkplain #contributionOf contribution}
+     * @param wasCorrupt whether the old record failed its checksum
+     * @param after the new record, or null if it was removed
      */
     public void onRecordChanged(
             Key key,
@@ -80,18 +82,21 @@ public final class TreeUpdater {
         forest.apply(new RecordChange(partitioner.of(key), key, before, after, wasCorrupt));
     }
 
-    /** Somebody met a record that failed its checksum. */
+    /** Called when a read finds a record that fails its checksum. */
     public void onCorruptRecord(Key key) {
         forest.onCorruptRecord(partitioner.of(key), key);
     }
 
-    /** Somebody met more damaged records than anyone kept count of. */
+    /**
+     * Marks all trees as untrusted, because there were too many corrupt records to track
+     * individually.
+     */
     public void markAllUntrusted() {
         forest.invalidateAll();
     }
 
     /**
-     * A node of a tree.
+     * Returns a tree node.
      *
      * @param commit the number of the last commit
      * @throws IllegalArgumentException if there is no such node
@@ -101,9 +106,9 @@ public final class TreeUpdater {
     }
 
     /**
-     * One step of computing leaves again.
+     * Runs one bounded step of recomputing leaves.
      *
-     * @param pageReader reads a step of what the last commit left
+     * @param pageReader reads a page of committed records
      */
     public Rehash.StepResult rehash(
             Rehash rehash, Function<Scan, Page<Scan.Entry, Key>> pageReader) {
@@ -116,7 +121,7 @@ public final class TreeUpdater {
         }
         int records = 0;
         long bytes = 0;
-        // Each stretch costs a search in the store, so it counts as much as a record does.
+        // Each range costs a seek, so it counts as one record against the limit.
         for (int workDone = 0;
                 workDone < rehash.maxRecords() && bytes < rehash.maxBytes();
                 workDone++) {
@@ -149,9 +154,9 @@ public final class TreeUpdater {
     }
 
     /**
-     * Rejects what a peer may have asked for and no tree has.
+     * Validates a request, which may come from a peer.
      *
-     * @throws IllegalArgumentException if the partition or a leaf is not there
+     * @throws IllegalArgumentException if the partition or a leaf does not exist
      */
     public static void validate(Partitioner partitioner, Rehash rehash) {
         validate(partitioner, rehash.partition());
@@ -161,14 +166,14 @@ public final class TreeUpdater {
     }
 
     /**
-     * Rejects what a peer may have asked for and no tree has.
+     * Validates a query, which may come from a peer.
      *
-     * @throws IllegalArgumentException if the partition or the node is not there
+     * @throws IllegalArgumentException if the partition or the tree node does not exist
      */
     public static void validate(Partitioner partitioner, TreeQuery query) {
         validate(partitioner, query.partition());
         if (!new TreeShape(partitioner).isValidAtSomeDepth(query.level(), query.index())) {
-            throw new IllegalArgumentException("there is no node " + query);
+            throw new IllegalArgumentException("there is no tree node for " + query);
         }
     }
 
@@ -191,15 +196,15 @@ public final class TreeUpdater {
         return forest.takeChangedPartitions();
     }
 
-    /** The trees of a partition, to be saved. */
+    /** Returns a copy of a partition's trees for a checkpoint. */
     public TreeSnapshot image(PartitionId partition) {
         return forest.snapshot(partition);
     }
 
     /**
-     * The trees of a partition as they were saved.
+     * Restores a partition's trees from a checkpoint.
      *
-     * @return whether a tree can have their shape
+     * @return false if the partition or the number of leaves is invalid
      */
     public boolean restore(PartitionId partition, TreeSnapshot image) {
         if (image.leafCount()

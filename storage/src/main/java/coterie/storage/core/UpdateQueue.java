@@ -24,30 +24,32 @@ import org.jspecify.annotations.Nullable;
 public final class UpdateQueue {
 
     /**
-     * The most updates of one transaction: enough to share a sync, few enough to keep its latency
-     * in bounds.
+     * The maximum number of updates in a batch: enough to amortize a sync, and few enough to bound
+     * its latency.
      */
     static final int MAX_BATCH_UPDATES = 1_024;
 
-    /** The bytes after which a transaction takes no more updates, though it always takes one. */
+    /** The size at which a batch ends. A batch includes at least one update, however large. */
     static final long MAX_BATCH_BYTES = 8L << 20;
 
-    /** The most requests that wait. */
     static final int MAX_TREE_TASKS = 4_096;
 
-    /** What a queued update weighs besides its values. */
+    /** The accounted size of a queued update, excluding its values. */
     private static final long OVERHEAD_BYTES = 256;
 
     /** An item in the queue. */
     public sealed interface Work {
 
-        /** What it weighs in the queue. */
+        /** Returns the size that counts against the queue's byte limit. */
         long bytes();
 
-        /** Whether it may draw on the space that is reserved for deletes when the disk is full. */
+        /** Whether this item may use the disk space reserved for deletes. */
         boolean canUseReservedSpace();
 
-        /** All that wait for it, told that it ended so. */
+        /**
+         * Returns a result with this outcome for each of the item's listeners. The caller delivers
+         * them.
+         */
         Stream<AppliedUpdate> finishWith(UpdateOutcome outcome);
     }
 
@@ -84,7 +86,7 @@ public final class UpdateQueue {
         }
     }
 
-    /** One queued update of the cells of a partition. */
+    /** One queued update of a partition's register rows. */
     record QueuedRegisterUpdate<A>(
             PartitionId partition, RegisterRowUpdate<A> update, RegisterUpdateListener<A> listener)
             implements Work {
@@ -137,7 +139,7 @@ public final class UpdateQueue {
             return true;
         }
 
-        /** Nobody hears of it then. */
+        /** The callback is only for success, so a failure is not reported. */
         @Override
         public Stream<AppliedUpdate> finishWith(UpdateOutcome outcome) {
             return Stream.empty();
@@ -147,7 +149,6 @@ public final class UpdateQueue {
     /** A request to the writer about its Merkle trees. */
     sealed interface TreeTask {
 
-        /** Who is to hear the answer. */
         Consumer<?> listener();
 
         /** A request for one tree node. */
@@ -175,9 +176,7 @@ public final class UpdateQueue {
     private boolean closed;
 
     /**
-     * An empty one.
-     *
-     * @param wakeWriter called when there is work again for whoever takes it out; from any thread
+     * @param wakeWriter called, on any thread, when work becomes available
      */
     UpdateQueue(StorageSettings.QueueBounds bounds, Runnable wakeWriter) {
         this.bounds = bounds;
@@ -185,8 +184,9 @@ public final class UpdateQueue {
     }
 
     /**
-     * Queues an update, unless one of the bounds would be passed; an empty queue takes any update.
-     * What is owed is always taken: there is little of it, and none may be lost.
+     * Queues an update unless that would exceed a limit. An empty queue accepts an update of any
+     * size. Changes to pending repairs bypass the limits, because they are rare and must not be
+     * lost.
      */
     OfferResult offer(Work work) {
         boolean wasEmpty;
@@ -213,7 +213,7 @@ public final class UpdateQueue {
         return OfferResult.ACCEPTED;
     }
 
-    /** Queues a request, unless too many wait. */
+    /** Queues a Merkle tree request, unless too many are queued. */
     OfferResult offerTreeTask(TreeTask task) {
         lock.lock();
         try {
@@ -231,7 +231,7 @@ public final class UpdateQueue {
         return OfferResult.ACCEPTED;
     }
 
-    /** The request that waits longest, or null if none does. */
+    /** Removes and returns the oldest Merkle tree request, or null. */
     @Nullable TreeTask pollTreeTask() {
         lock.lock();
         try {
@@ -241,7 +241,7 @@ public final class UpdateQueue {
         }
     }
 
-    /** Whether anything is queued or asked, or nothing will be any more. */
+    /** Whether the writer has to act, because something is queued or the queue is closed. */
     boolean hasWork() {
         lock.lock();
         try {
@@ -251,7 +251,7 @@ public final class UpdateQueue {
         }
     }
 
-    /** Takes out what makes up the next batch, perhaps nothing. */
+    /** Removes and returns the next batch, which may be empty. */
     List<Work> takeBatch() {
         List<Work> batch = new ArrayList<>();
         lock.lock();
@@ -271,7 +271,7 @@ public final class UpdateQueue {
         return batch;
     }
 
-    /** Takes out the newest commit of the key that nobody waits for, or returns null. */
+    /** Removes and returns the key's newest commit whose caller has stopped waiting, or null. */
     @Nullable Work removeAbandonedCommit(Key key) {
         lock.lock();
         try {
@@ -291,7 +291,7 @@ public final class UpdateQueue {
         }
     }
 
-    /** What was taken out and not begun comes first again. */
+    /** Returns unprocessed items to the front of the queue, in their original order. */
     void requeue(List<Work> unprocessed) {
         if (unprocessed.isEmpty()) {
             return;
@@ -307,7 +307,7 @@ public final class UpdateQueue {
         }
     }
 
-    /** Runs the task while nothing can be taken out. For tests. */
+    /** Runs the task while the writer is blocked from dequeuing. For tests. */
     void runWithLock(Runnable task) {
         lock.lock();
         try {
@@ -318,7 +318,7 @@ public final class UpdateQueue {
     }
 
     /**
-     * Takes no more updates. Those that wait are still taken out, once the caller has woken the
+     * Rejects further updates. Queued updates are still processed, but the caller must wake the
      * writer.
      */
     void close() {
@@ -330,7 +330,7 @@ public final class UpdateQueue {
         }
     }
 
-    /** Whether it is closed and nothing waits any more. */
+    /** Whether the queue is closed and has no updates left. */
     boolean isFinished() {
         lock.lock();
         try {
@@ -340,7 +340,7 @@ public final class UpdateQueue {
         }
     }
 
-    /** How many updates wait. */
+    /** Returns the number of queued updates. */
     int size() {
         lock.lock();
         try {

@@ -30,16 +30,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class WriteBatch implements Overlay {
 
-    /** What an entry weighs besides its values. */
+    /** The estimated size of an entry, excluding its values. */
     private static final long OVERHEAD_BYTES = 512;
 
-    /** What a sibling takes beside its value: dot, time, type and its share of the context. */
+    /** The estimated size of a sibling's dot, timestamp, content type and share of the context. */
     private static final long SIBLING_BYTES = 64;
 
     /**
-     * The state of a record before this group, as needed to update the Merkle trees.
+     * The facts about a record that are needed to update the Merkle trees.
      *
-     * @param contribution the record's digest, or null if the record is missing or unreadable
+     * @param contribution the record's digest, or null if the record is missing or corrupt
      * @param isCorrupt whether the record exists but is unreadable
      */
     record RecordSummary(@Nullable TreeContribution contribution, boolean isCorrupt) {
@@ -56,12 +56,13 @@ final class WriteBatch implements Overlay {
     }
 
     /**
-     * One record.
+     * One changed record.
      *
-     * @param record null where it is removed
+     * @param record the new record, or null if it is removed
+     * @param before the record's state before this group
      * @param previousDots the sorted dots of the values that the key had before this group
      */
-    @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Entry(
             Key key,
             byte[] recordKey,
@@ -101,10 +102,10 @@ final class WriteBatch implements Overlay {
     }
 
     /**
-     * Adds a record, or replaces it.
+     * Adds or replaces a record.
      *
-     * @param record null to remove it
-     * @param current under its key until now
+     * @param record the new record, or null to remove it
+     * @param current the key's record before this call
      */
     void put(Key key, byte[] recordKey, @Nullable StoredRecord record, RecordLookup current) {
         Entry previousEntry = records.get(recordKey);
@@ -143,7 +144,10 @@ final class WriteBatch implements Overlay {
         listing.put(listingKey, isListed ? Row.EMPTY : Row.REMOVED);
     }
 
-    /** The changes of the side tables, to be added to. */
+    /**
+     * Returns the mutable changes to the side tables, which are all tables other than records and
+     * their listing index.
+     */
     RowChanges getOrCreateChanges() {
         RowChanges rowChanges = changes;
         if (rowChanges == null) {
@@ -153,7 +157,7 @@ final class WriteBatch implements Overlay {
         return rowChanges;
     }
 
-    /** The changes of the side tables, or null if there are none. */
+    /** Returns the changes to the side tables, or null if there are none. */
     @Nullable RowChanges sideTableChanges() {
         return changes;
     }
@@ -163,7 +167,7 @@ final class WriteBatch implements Overlay {
         return records.values();
     }
 
-    /** The rows of any table but that of the records. */
+    /** Returns the changed rows of any table except {@code RECORDS}. */
     NavigableMap<byte[], Row> rows(ShardTable table) {
         if (table == ShardTable.LISTING) {
             return listing;
@@ -219,12 +223,12 @@ final class WriteBatch implements Overlay {
         return records.isEmpty() && changes == null;
     }
 
-    /** By how many records there are more than without it. Asked by the writer only. */
+    /** Returns the number of records added minus the number removed. Writer thread only. */
     int recordCountDelta() {
         return recordCountDelta;
     }
 
-    /** About what it takes in memory and will take on disk. Asked by the writer only. */
+    /** Returns the estimated size, both in memory and on disk. Writer thread only. */
     long bytes() {
         RowChanges rowChanges = changes;
         return bytes + (rowChanges == null ? 0 : rowChanges.bytes());

@@ -29,8 +29,9 @@ public final class WriteBuffers {
     private volatile OverlayStack visible = OverlayStack.EMPTY;
 
     /**
-     * @param isUnsyncedVisible whether readers see what a crash may take back: in async durability
-     * @param records how many LMDB holds
+     * @param isUnsyncedVisible whether readers see updates that a crash may undo, as with async
+     *     durability
+     * @param records the number of records in LMDB
      */
     WriteBuffers(boolean isUnsyncedVisible, long records, KeyedHash hash) {
         this.isUnsyncedVisible = isUnsyncedVisible;
@@ -58,27 +59,33 @@ public final class WriteBuffers {
         visibleRecords = syncedRecords + (isUnsyncedVisible ? unsynced.recordCountDelta() : 0);
     }
 
-    /** How many records readers may find. From any thread. */
+    /** Returns the number of records visible to readers. Thread-safe. */
     long recordCount() {
         return visibleRecords;
     }
 
-    /** What is synced: what the trees show, and what the tables of hints and tombstones do. */
+    /**
+     * Returns the overlays of synced data. Merkle trees and scans of hints and tombstones use
+     * these.
+     */
     OverlayStack syncedOverlays() {
         return synced;
     }
 
-    /** What readers of records look at before LMDB. */
+    /** Returns the overlays that reads of records consult before LMDB. */
     OverlayStack visibleOverlays() {
         return visible;
     }
 
-    /** Where the writer applies what it takes. */
+    /** Returns the batch to which the writer applies updates. */
     WriteBatch unsyncedBatch() {
         return unsynced;
     }
 
-    /** Applies to what readers may look at together. */
+    /**
+     * Runs changes to the unsynced batch. If readers can see that batch, the changes are atomic for
+     * {@link #readAtomically}.
+     */
     void apply(Runnable changes) {
         if (isUnsyncedVisible) {
             withWriteLock(changes);
@@ -88,17 +95,17 @@ public final class WriteBuffers {
         }
     }
 
-    /** What was applied is lost. */
     void discardUnsynced() {
         unsynced = new WriteBatch();
         publish();
     }
 
     /**
-     * What was applied is synced.
+     * Moves the unsynced batch into the active memtable, after its sync.
      *
-     * @param entry its bytes in the log
-     * @param whileLocked what belongs to it, for {@link #readAtomically}
+     * @param entry the batch's commit log entry
+     * @param whileLocked a related change that {@link #readAtomically} must see together with the
+     *     batch
      */
     void onSynced(ByteBuffer entry, Runnable whileLocked) {
         withWriteLock(() -> {
@@ -110,10 +117,13 @@ public final class WriteBuffers {
         });
     }
 
-    /** Sets what is active apart, for LMDB. Only while nothing is frozen. */
+    /**
+     * Freezes the active memtable for flushing, and starts a new one. There must be no frozen
+     * memtable.
+     */
     Memtable freeze() {
         if (frozen != null) {
-            throw new IllegalStateException("there is a frozen memtable");
+            throw new IllegalStateException("another memtable is already frozen");
         }
         Memtable memtable = active;
         frozen = memtable;
@@ -122,45 +132,45 @@ public final class WriteBuffers {
         return memtable;
     }
 
-    /** LMDB holds what was frozen. */
+    /** Called once the frozen memtable is completely in LMDB. */
     void discardFrozen() {
         frozen = null;
         publish();
     }
 
-    /** Whether the log has a record of the key since the last freeze. Asked by the writer only. */
+    /** Whether the active memtable has a record for the key. Writer thread only. */
     boolean hasActiveRecord(byte[] recordKey) {
         return active.hasRecord(recordKey);
     }
 
-    /** Whether anything is active. */
+    /** Whether any log entry has been synced since the last freeze. */
     boolean hasActiveEntries() {
         return !active.isEmpty();
     }
 
-    /** Whether anything is synced that LMDB may not hold. From any thread. */
+    /** Whether any synced data may not be in LMDB yet. Thread-safe. */
     public boolean hasUnflushedEntries() {
         return synced.layers().stream().anyMatch(layer -> !layer.isEmpty());
     }
 
-    /** About what is active takes. */
+    /** Returns the estimated size of the active memtable. */
     long activeBytes() {
         return active.bytes();
     }
 
-    /** The same with all that was written over. */
+    /** Returns the size of the active memtable, including overwritten values. */
     long activeWrittenBytes() {
         return active.writtenBytes();
     }
 
-    /** How many records, cells and hints are active. */
+    /** Returns the number of records, registers and hints in the active memtable. */
     int activeRows() {
         return active.dataRowCount();
     }
 
     /**
-     * About what LMDB does not hold, synced or not. What was written over counts, or the log of a
-     * few hot keys would take all the room of a small disk.
+     * Returns the estimated disk usage of all unflushed data, synced or not. It includes
+     * overwritten values, because the log of a few hot keys could otherwise fill a small disk.
      */
     long unflushedDiskBytes() {
         Memtable frozenMemtable = frozen;
@@ -179,9 +189,9 @@ public final class WriteBuffers {
     }
 
     /**
-     * Reads several keys so that no group of updates is half among them: whoever takes a hint over
-     * into a record and then removes it hides it from nobody. It is run again if a group came in
-     * between, and then holds up the next one.
+     * Runs a read of several rows that sees each group of updates either completely or not at all.
+     * For example, a value that moves from a hint into a record is never missed. The read is
+     * optimistic: if a group intervenes, it is repeated under a lock that blocks the writer.
      */
     <T> T readAtomically(Supplier<T> read) {
         long stamp = lock.tryOptimisticRead();

@@ -10,25 +10,27 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The single writer of a shard, which commits updates in groups. Each iteration takes the queued
- * updates, applies them to the synced state, exposes the resulting records, syncs them as one
- * group, and acknowledges them. All updates that arrived during one sync thus share the next.
- * {@link Flusher} flushes the buffered rows to the tables concurrently.
+ * updates, applies them to the synced state, exposes the resulting records to the updates'
+ * listeners, syncs them as one group, and acknowledges them. All updates that arrive during one
+ * sync thus share the next sync. {@link Flusher} flushes the buffered rows to the tables
+ * concurrently.
  *
  * <p>A record is exposed before its sync, so that a coordinator can replicate it while the disk
- * syncs. If the sync then fails, the shard takes a new incarnation and stores the same records
- * again. A write that is lost nevertheless is never confused with a later one.
+ * syncs. If the sync then fails, the shard takes a new incarnation (the random id in its write
+ * identifiers) and retries. Even if the write is lost locally, its identifier is therefore never
+ * reused.
  *
- * <p>The {@link EngineRuntime} calls the writer on one thread. Any exception that it throws is a
- * failure to pass to {@link #stop}.
+ * <p>The {@link EngineRuntime} calls the writer on one thread, and must pass any exception from the
+ * writer to {@link #stop}.
  */
 public final class Writer {
 
-    /** How often a writer without work looks whether a full disk has room again. */
+    /** The interval at which an idle writer checks whether a full disk has space again. */
     private static final long DISK_RECHECK_NANOS = 1_000_000_000L;
 
     /**
-     * In async durability so much is synced before its time, since an entry of the log is drafted
-     * in memory.
+     * With async durability, this much unsynced data triggers an early sync, because a log entry is
+     * built in memory.
      */
     private static final long MAX_UNSYNCED_BYTES = 16L << 20;
 
@@ -78,9 +80,7 @@ public final class Writer {
         this.runtime = runtime;
     }
 
-    /**
-     * How long there is nothing to do unless somebody wakes the writer; 0 if there is something.
-     */
+    /** Returns how long the writer can sleep unless it is woken, or 0 if it has work. */
     public long waitNanos() {
         if (queue.hasWork()) {
             return 0;
@@ -99,7 +99,10 @@ public final class Writer {
         return settings.durability() == Durability.ASYNC;
     }
 
-    /** Applies what is queued, and shows it. Returns whether {@link #sync} is to follow. */
+    /**
+     * Applies a batch of queued updates, and exposes the results. Returns whether the caller must
+     * call {@link #sync} next.
+     */
     public boolean applyQueued() throws IOException {
         dequeued = queue.takeBatch();
         if (!dequeued.isEmpty()) {
@@ -149,7 +152,10 @@ public final class Writer {
         dequeued = List.of();
     }
 
-    /** Where there is little room, the tables take over the log first, so that it is known. */
+    /**
+     * If space is short, flushes the buffers and shrinks the log before deciding, because the size
+     * of unflushed data is only an estimate.
+     */
     private Applier.SpaceAvailable checkDiskSpace() throws IOException {
         boolean isBacklogTooLarge =
                 buffers.unsyncedBatch().bytes() > 2 * settings.memtableBytes()
@@ -176,13 +182,16 @@ public final class Writer {
                 canWrite || (deleteBytes > 0 && diskSpace.makeSpaceForDeletes(deleteBytes)));
     }
 
-    /** Whether there is room for so much beside all that waits for the tables. */
+    /** Whether the disk has space for these bytes in addition to all unflushed data. */
     private boolean hasSpaceFor(long bytes) {
         lastSpaceCheckNanos = runtime.nanos();
         return diskSpace.hasSpaceForWrites(bytes + buffers.unflushedDiskBytes());
     }
 
-    /** Nothing is shown before there is a place for it in the log. */
+    /**
+     * Reserves space in the log before exposing the batch, so that a full disk can still reject its
+     * updates.
+     */
     private void prepareLogEntry() {
         flushTrigger.beforeAppend(runtime.nanos());
         try {
@@ -194,7 +203,7 @@ public final class Writer {
         }
     }
 
-    /** Shows the batch, once. */
+    /** Passes the new records to their listeners, at most once for each batch. */
     private void exposeBatch() {
         if (!isBatchExposed && !batch.isEmpty()) {
             isBatchExposed = true;
@@ -216,7 +225,7 @@ public final class Writer {
         }
     }
 
-    /** Acknowledges what need not be synced for that. */
+    /** With async durability, acknowledges the updates that need not wait for the sync. */
     private void acknowledgeBeforeSync() {
         List<AppliedUpdate> fullBatch = batch;
         batch = fullBatch.stream().filter(applied -> !applied.needsSync()).toList();
@@ -224,7 +233,7 @@ public final class Writer {
         batch = fullBatch.stream().filter(AppliedUpdate::needsSync).toList();
     }
 
-    /** Makes durable what was applied, and acknowledges it; where that fails, once more. */
+    /** Syncs the applied updates and acknowledges them. A failed sync is retried once. */
     public void sync() throws IOException {
         IOException error = trySync();
         boolean reserveReleased = false;
@@ -244,7 +253,7 @@ public final class Writer {
         }
     }
 
-    /** Writes what is drafted; null if that went well. */
+    /** Writes and syncs the prepared log entry. Returns the error, or null on success. */
     private @Nullable IOException trySync() {
         if (prepareError != null) {
             return prepareError;
@@ -257,7 +266,10 @@ public final class Writer {
         }
     }
 
-    /** Twice in vain: a full disk is waited out, anything else ends the shard. */
+    /**
+     * If the disk is full, fails the batch and keeps running. Rethrows any other error, which stops
+     * the shard.
+     */
     private void onRetryFailed(IOException e, boolean reserveReleased) throws IOException {
         if (!diskSpace.isDiskFullError(e)) {
             throw e;
@@ -274,31 +286,34 @@ public final class Writer {
                         ? new UpdateOutcome.Failed("the disk or LMDB's map is full")
                         : new UpdateOutcome.Rejected(Cause.FULL));
         if (isAsync()) {
-            // What was acknowledged stays, and is tried again after the interval.
+            // Keep the updates, which are already acknowledged, and retry after the sync interval.
             unsyncedSinceNanos = runtime.nanos();
         } else {
             buffers.discardUnsynced();
         }
     }
 
-    /** Does what can wait until a turn's updates are acknowledged. */
+    /**
+     * Advances the flush and serves Merkle tree requests. Runs after an iteration's updates are
+     * acknowledged.
+     */
     public void runMaintenance() throws IOException {
         flusher.advance(dotSequence.state());
         trees.runQueuedTasks(queue, dotSequence.state().commitNumber(), buffers);
     }
 
-    /** Lets the tables soon take over what is in the log. From any thread. */
+    /** Requests an immediate flush of the commit log to the tables. Thread-safe. */
     public void requestFlush() {
         flusher.requestFlush();
         runtime.wakeWriter();
     }
 
-    /** Whether the queue is closed and empty, and {@link #finish} is to follow. */
+    /** Whether the queue is closed and empty, so that the caller must call {@link #finish}. */
     public boolean isFinished() {
         return queue.isFinished();
     }
 
-    /** Brings everything into the tables, and marks the shard as cleanly shut down. */
+    /** Syncs and flushes all data, and marks the shard as cleanly shut down. */
     public void finish() throws IOException {
         if (failed) {
             return;
@@ -329,8 +344,8 @@ public final class Writer {
     }
 
     /**
-     * The disk is damaged or the program is wrong: nothing is written any more, and whoever waits
-     * is told.
+     * Stops the shard after a disk failure or a bug. Nothing more is written, and all pending
+     * updates fail.
      */
     public void stop(Throwable cause) {
         failed = true;
@@ -363,22 +378,22 @@ public final class Writer {
         runtime.post(() -> AppliedUpdate.notifyFinishedEarly(rejected));
     }
 
-    /** Whether it has stopped for a fault. */
+    /** Whether a failure has stopped the writer. */
     boolean hasFailed() {
         return failed;
     }
 
-    /** Whether it will not write any more, for a fault or since the shard is closed. */
+    /** Whether the writer has stopped after a failure, or is shutting down. */
     boolean isTerminated() {
         return terminated;
     }
 
-    /** Updates made durable. */
+    /** Returns the number of acknowledged updates. */
     long updates() {
         return updates.sum();
     }
 
-    /** Groups made durable. */
+    /** Returns the number of synced groups. */
     long commits() {
         return commits.sum();
     }

@@ -30,7 +30,7 @@ final class Compaction implements LmdbTables.Observer {
 
     static final String DIRECTORY_NAME = "compacting";
 
-    /** A compaction gives up before clients' writes would be rejected for lack of space. */
+    /** A compaction aborts below this much free space, before clients' writes would be rejected. */
     static final long MIN_FREE_BYTES = 64L << 20;
 
     private static final long STEP_BYTES = 4L << 20;
@@ -61,7 +61,7 @@ final class Compaction implements LmdbTables.Observer {
     }
 
     /**
-     * @throws IOException if the disk has no room for the copy
+     * @throws IOException if the disk has no space for the copy
      */
     Compaction(
             LmdbTables source, Path shardDirectory, StorageSettings settings, DiskSpace diskSpace)
@@ -130,7 +130,8 @@ final class Compaction implements LmdbTables.Observer {
                 throw new IOException(e.getMessage(), e);
             }
         }
-        // Closing the old file frees its blocks, which can take too long to hold up commits.
+        // Closes the old file outside the lock, because freeing its blocks is slow and would delay
+        // commits.
         copy.close();
         return true;
     }

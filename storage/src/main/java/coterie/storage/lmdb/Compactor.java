@@ -64,7 +64,8 @@ public final class Compactor {
                             compaction.copiedBytes(),
                             initialStatus.reclaimedBytes(),
                             null);
-            // Half of the time is left to the shard's own commits.
+            // Pauses for as long as the step took, which leaves half of the time to the shard's
+            // commits.
             LockSupport.parkNanos(Math.max(MIN_PAUSE_NANOS, System.nanoTime() - stepStartNanos));
             stepStartNanos = System.nanoTime();
         }

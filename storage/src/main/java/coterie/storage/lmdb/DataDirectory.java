@@ -19,8 +19,8 @@ import java.util.concurrent.Semaphore;
 import java.util.random.RandomGenerator;
 
 /**
- * The data directory of a node. It contains a label that identifies its owner, a lock file, and one
- * subdirectory per shard: {@code shard-0}, {@code shard-1} and so on.
+ * The data directory of a node. It contains a label file that identifies its owner, a lock file,
+ * and one subdirectory per shard: {@code shard-0}, {@code shard-1} and so on.
  *
  * <p>Not thread-safe.
  */
@@ -32,8 +32,8 @@ public final class DataDirectory implements AutoCloseable {
     static final String ADDRESS_FILE_NAME = "coterie.address";
 
     /**
-     * The part of the memory in which records of all shards may gather before they go into LMDB:
-     * the half of what they take at most.
+     * The active memtables of all shards may use the heap divided by this number. The memtables
+     * that are being flushed can use the same amount again.
      */
     private static final int HEAP_DIVISOR = 8;
 
@@ -59,17 +59,18 @@ public final class DataDirectory implements AutoCloseable {
         this.settings = settings;
         this.random = random;
         this.lockFile = lockFile;
-        // A shard is made for each core, and its event loop wants as much of it as its writer.
+        // There is one shard per core, and its event loop needs as much CPU as its writer, so only
+        // half of the writers run at once.
         this.writerPermits = new Semaphore((label.shards().shards() + 1) / 2, true);
     }
 
     /**
-     * Opens a node's directory, and makes it if there is none or an empty one.
+     * Opens a node's directory, and initializes it if it is missing or empty.
      *
-     * @param settings whose number of shards is heard only if the directory is made now
-     * @throws DirectoryRejectedException if it is in use, damaged, of a newer format, or not of
-     *     this node and cluster
-     * @throws IOException if it cannot be read or written
+     * @param settings the storage settings; their shard count applies only to a new directory
+     * @throws DirectoryRejectedException if the directory is in use, corrupt, of a newer format, or
+     *     belongs to another node or cluster
+     * @throws IOException if the directory cannot be read or written
      */
     public static DataDirectory open(
             Path path, ClusterId cluster, NodeId node, StorageSettings settings)
@@ -93,12 +94,15 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Which of its shards has a partition, as it was fixed when the directory was made. */
+    /** The assignment of partitions to shards, fixed when the directory was created. */
     public ShardMap shardMap() {
         return label.shards();
     }
 
-    /** Makes releases that do not know the format reject the directory. The format never falls. */
+    /**
+     * Raises the directory's format version, so that releases that do not support it reject the
+     * directory. The version is never lowered.
+     */
     public void raiseFormat(int format) throws IOException {
         if (format > DirectoryLabel.LATEST_FORMAT) {
             throw new IllegalArgumentException("directory format " + format + " is unknown");
@@ -109,46 +113,56 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** The random id of this very directory. */
+    /** The random id that was assigned when the directory was created. */
     public long directoryId() {
         return label.directoryId();
     }
 
     /**
      * A number, never 0, that survives renaming the directory but not copying it file by file. It
-     * is derived from the inode and creation time of the lock file, which is never written. A copy
-     * over the directory keeps it, so {@link #runHistoryFile} has an identity too.
+     * is derived from the inode and creation time of the lock file, which is never written. Copying
+     * files over the directory does not change the number, so {@link #runsFile} stores its own
+     * identity too.
      */
     public long fileIdentity() throws IOException {
         return DurableFile.identityOf(path.resolve(LockedDirectory.LOCK_NAME));
     }
 
-    /** The file for what this node knows of the cluster's agreement. */
+    /** The file that stores this node's state of the metadata log. */
     public DurableFile metadataLogFile() {
         return new DurableFile(path, METADATA_FILE_NAME);
     }
 
-    /** The file for what this node remembers of its own lives and of other members'. */
+    /**
+     * The file that records the process runs of this node and of other members, to detect a
+     * directory restored from an old copy.
+     */
     public DurableFile runHistoryFile() {
         return DurableFile.withCopyDetection(path, RUN_HISTORY_FILE_NAME);
     }
 
-    /** The file for where this node was found at its last start. */
+    /** The file that stores this node's address at its last start. */
     public DurableFile addressFile() {
         return new DurableFile(path, ADDRESS_FILE_NAME);
     }
 
-    /** The file for when this node last forgot a deletion. */
+    /** The file that stores when this node last purged a tombstone. */
     public DurableFile lastPurgeFile() {
         return new DurableFile(path, "coterie.collected");
     }
 
-    /** Its open shards as they are now. From any thread, one image at a time. */
+    /**
+     * Takes a snapshot of the open shards. Callable from any thread, but only one snapshot may be
+     * open at a time.
+     */
     public DirectorySnapshot snapshot() throws IOException {
         return DirectorySnapshot.of(path, List.copyOf(shards));
     }
 
-    /** The buckets of which its open shards have records, or listed cells. From any thread. */
+    /**
+     * The buckets that have ordinary keys in the open shards or, if {@code strongKeys} is set,
+     * listable strong keys. Callable from any thread.
+     */
     public SortedSet<String> buckets(boolean strongKeys) throws IOException {
         SortedSet<String> buckets = new TreeSet<>();
         for (LmdbShard shard : List.copyOf(shards)) {
@@ -161,12 +175,11 @@ public final class DataDirectory implements AutoCloseable {
         return compactor;
     }
 
-    /** The release that made it, from 1. */
+    /** The number of the release that created the directory, starting at 1. */
     public int createdByRelease() {
         return label.release();
     }
 
-    /** The directory. */
     public Path path() {
         return path;
     }
@@ -174,15 +187,19 @@ public final class DataDirectory implements AutoCloseable {
     /**
      * Opens a shard, and starts its threads. A shard is opened once, and closed through its engine.
      *
-     * @param shard from 0 to the number of shards less 1
-     * @param partitioner of the cluster
-     * @param mailbox where all of the shard's answers go
-     * @throws DirectoryRejectedException if the shard's files are damaged
+     * @param shard the zero-based shard index
+     * @param partitioner the cluster's partitioner
+     * @param mailbox runs all of the shard's callbacks
+     * @throws DirectoryRejectedException if the shard's files are corrupt
      */
     public Engine openShard(int shard, Partitioner partitioner, Mailbox mailbox)
             throws IOException {
         if (shard < 0 || shard >= label.shards().shards()) {
-            throw new IllegalArgumentException("shard " + shard + " of " + label.shards().shards());
+            throw new IllegalArgumentException(
+                    "shard "
+                            + shard
+                            + " is out of range; the shard count is "
+                            + label.shards().shards());
         }
         LmdbShard lmdbShard =
                 LmdbShard.open(
@@ -210,28 +227,27 @@ public final class DataDirectory implements AutoCloseable {
                 .withMemtableBytes(shareOfHeap(heapBytes, shards, settings.memtableBytes()));
     }
 
-    /** A shard's part of the memory, and no more than so much. */
+    /** One shard's share of the heap, capped at {@code maxBytes}. */
     static long shareOfHeap(long heapBytes, int shards, long maxBytes) {
         long minBytes = Math.min(MIN_MEMTABLE_BYTES, maxBytes);
         return Math.clamp(heapBytes / HEAP_DIVISOR / shards, minBytes, maxBytes);
     }
 
-    /** The incarnations of the shards that are open, in the order of their opening. */
+    /** The incarnations of the open shards, in the order in which they were opened. */
     public List<Long> incarnations() {
         return shards.stream().map(shard -> shard.engine().incarnation()).toList();
     }
 
     /**
-     * Lets the directory go as a killed process would, for tests and for whoever shows what a crash
-     * does: nothing is flushed or marked. The next start finds a directory that was not shut down
-     * in order.
+     * Simulates a killed process, for tests and demos: releases the directory without flushing or
+     * recording a clean shutdown.
      */
     public void simulateCrash() throws IOException {
         shards.forEach(LmdbShard::simulateCrash);
         lockFile.close();
     }
 
-    /** Gives the lock back. The shards are to be closed before, through their engines. */
+    /** Releases the lock. The shards must first be closed through their engines. */
     @Override
     public void close() throws IOException {
         lockFile.close();

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param node the node that owns the data
  * @param shards the number of shards, fixed when the directory is created
  * @param directoryId a random id of this directory
- * @param format the version of its layout
- * @param release the release that created it, from 1
+ * @param format the version of the directory's layout
+ * @param release the number of the release that created the directory, starting at 1
  */
 record DirectoryLabel(
         ClusterId cluster,
@@ -47,7 +47,7 @@ record DirectoryLabel(
 
     private static final String TITLE = "coterie data folder";
 
-    /** That of a directory that is made now. */
+    /** Creates the label of a new directory. */
     DirectoryLabel(ClusterId cluster, NodeId node, ShardMap shards, long directoryId) {
         this(cluster, node, shards, directoryId, FORMAT_OF_FIRST_RELEASE, CURRENT_RELEASE);
     }
@@ -55,7 +55,8 @@ record DirectoryLabel(
     /**
      * Reads the label of a directory.
      *
-     * @throws DirectoryRejectedException if it is damaged, or newer than this program
+     * @throws DirectoryRejectedException if the label is corrupt, or has a newer format than this
+     *     build supports
      */
     static DirectoryLabel read(Path directory) throws IOException {
         return parse(
@@ -96,7 +97,10 @@ record DirectoryLabel(
         }
     }
 
-    /** Gives the directory, whose label this is, that format at least. */
+    /**
+     * Rewrites the label file if its format is below {@code minFormat}, and returns the current
+     * label.
+     */
     DirectoryLabel raiseFormat(Path directory, int minFormat) throws IOException {
         if (format >= minFormat) {
             return this;
@@ -127,7 +131,10 @@ record DirectoryLabel(
                 .orElseThrow(() -> new IllegalArgumentException("it has no line '" + name + "'"));
     }
 
-    /** The last line: a checksum of all others, whatever they may be in formats to come. */
+    /**
+     * Returns the last line of the file: a checksum of all other lines, including any that future
+     * formats add.
+     */
     static String checksum(List<String> lines) {
         CRC32C crc = new CRC32C();
         for (String line : lines) {
@@ -138,7 +145,7 @@ record DirectoryLabel(
         return String.format(Locale.ROOT, "checksum %08x", crc.getValue());
     }
 
-    /** Writes the label so that a crash leaves either all of it or none. */
+    /** Writes the label file atomically. */
     void write(Path directory) throws IOException {
         write(directory, format);
     }

@@ -13,15 +13,15 @@ public final class DirectoryRejectedException extends IOException {
 
     /** The reason why a directory was rejected. */
     public enum Reason {
-        /** Another process has it open. */
+        /** Another process has the directory open. */
         IN_USE,
-        /** It was written by a later version of this program. */
+        /** A newer release wrote the directory. */
         NEWER_FORMAT,
-        /** It belongs to another cluster. */
+        /** The directory belongs to another cluster. */
         OTHER_CLUSTER,
-        /** It belongs to another node of the cluster. */
+        /** The directory belongs to another node of this cluster. */
         OTHER_NODE,
-        /** What it says of itself is not readable, or one of its shards is not. */
+        /** The directory's label or one of its shards is unreadable. */
         CORRUPT
     }
 
@@ -37,7 +37,6 @@ public final class DirectoryRejectedException extends IOException {
         this.reason = reason;
     }
 
-    /** Why. */
     public Reason reason() {
         return reason;
     }

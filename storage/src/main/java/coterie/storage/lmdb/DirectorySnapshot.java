@@ -17,7 +17,11 @@ public final class DirectorySnapshot implements AutoCloseable {
 
     private final List<LmdbView> views = new ArrayList<>();
 
-    /** They stay open, since each further transaction would leave pages of its own. */
+    /**
+     * These flushes stay open until the snapshot closes, so that the shards flush each memtable in
+     * one LMDB transaction. Every additional transaction would leave pages that cannot be reused
+     * yet.
+     */
     private final List<Engine.Flush> flushes;
 
     private final List<LmdbTables> tablesInBackup = new ArrayList<>();
@@ -53,7 +57,7 @@ public final class DirectorySnapshot implements AutoCloseable {
         return views.size();
     }
 
-    /** Whether a shard waits for the image to be closed; whoever reads it is to give up then. */
+    /** Whether a shard is waiting for this snapshot to close. If so, the reader must abort. */
     public boolean isBlockingShard() {
         return views.stream().anyMatch(LmdbView::hasWaiters);
     }

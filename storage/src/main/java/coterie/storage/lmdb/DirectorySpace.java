@@ -13,8 +13,9 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /**
- * The free space on a directory's file system, with a placeholder file as the reserve. The file is
- * deleted when deletes need space on a full disk, and recreated when space is available.
+ * Reports the free space on a directory's file system, and reserves some of it with a placeholder
+ * file. The file is removed when clients' deletes need space on a full disk, and recreated when
+ * space is available.
  *
  * <p>The file contains random bytes, because zeros would take no space on a compressing file
  * system.
@@ -30,7 +31,7 @@ final class DirectorySpace implements DiskSpace {
     private final long reserveBytes;
     private boolean hasReserve;
 
-    /** That of this directory, its reserve whole or not. */
+    /** Reuses a valid reserve file and deletes an invalid one, but does not create one. */
     DirectorySpace(Path directory, long reserveBytes) throws IOException {
         this.disk = Files.getFileStore(directory);
         this.file = directory.resolve(FILE_NAME);
@@ -41,7 +42,7 @@ final class DirectorySpace implements DiskSpace {
         this.hasReserve = reserveBytes == 0 || Files.exists(file);
     }
 
-    /** As earlier versions made it. */
+    /** Older releases filled the reserve with zeros. */
     private boolean startsWithZeros() throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             byte[] firstBytes = in.readNBytes(Long.BYTES);
@@ -77,7 +78,7 @@ final class DirectorySpace implements DiskSpace {
         }
     }
 
-    /** Written out, since a file's length alone takes no space. */
+    /** Writes every byte, because a sparse file would take no space. */
     @Override
     public void rebuildReserve() throws IOException {
         try (FileChannel channel =

@@ -34,7 +34,7 @@ public final class DurableFile {
     private final boolean isStamped;
 
     /**
-     * @param dir that exists
+     * @param dir an existing directory
      */
     public DurableFile(Path dir, String name) {
         this(dir, name, false);
@@ -46,7 +46,10 @@ public final class DurableFile {
         this.isStamped = isStamped;
     }
 
-    /** A file that ends with its own identity in the file system, for {@link #isCopy}. */
+    /**
+     * A file whose contents end with a stamp: its {@linkplain #identityOf identity} in the file
+     * system, which {@link #isCopy} checks.
+     */
     static DurableFile withCopyDetection(Path dir, String name) {
         return new DurableFile(dir, name, true);
     }
@@ -57,14 +60,13 @@ public final class DurableFile {
     /** There is no such file. */
     public record Absent() implements Content {}
 
-    /** It was read, and its checksum is right. */
-    @SuppressWarnings("ArrayRecordComponent") // handed on, compared by nobody
+    /** The contents of a file whose checksum is valid. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Intact(byte[] bytes) implements Content {}
 
     /** The file exists but is corrupt. */
     public record Corrupt() implements Content {}
 
-    /** Reads the file. */
     public Content read() throws IOException {
         Content content = readWithStamp();
         return content instanceof Intact(byte[] bytes) && hasStamp(bytes)
@@ -73,9 +75,9 @@ public final class DurableFile {
     }
 
     /**
-     * Whether the contents were written to another file than the one that holds them now. Every
-     * write creates a new file, so this also detects older contents that were copied over it in
-     * place.
+     * Whether the contents were copied from the file to which they were originally written. Every
+     * write creates a new file, so this also detects older contents that were copied over the file
+     * in place.
      */
     public boolean isCopy() throws IOException {
         if (!(readWithStamp() instanceof Intact(byte[] bytes))) {
@@ -85,7 +87,8 @@ public final class DurableFile {
         if (hasStamp(bytes)) {
             return ByteBuffer.wrap(bytes).getLong(bytes.length - Long.BYTES) != identityOf(file);
         }
-        // Older releases wrote no stamp. Most tools give a copy the original's modification time.
+        // Older releases wrote no stamp. Most tools preserve the modification time, so a copy
+        // appears to be created after it was last modified.
         return creationTime(file).compareTo(Files.getLastModifiedTime(file)) > 0;
     }
 
@@ -122,7 +125,7 @@ public final class DurableFile {
         return checksum == checksum(bytes) ? new Intact(bytes) : new Corrupt();
     }
 
-    /** Puts these bytes in the place of what the file holds. They are durable when it returns. */
+    /** Replaces the file's contents. They are durable when this method returns. */
     public void write(byte[] bytes) throws IOException {
         if (!isStamped) {
             replace(dir, name, withChecksum(bytes));
@@ -159,7 +162,7 @@ public final class DurableFile {
         return (int) crc.getValue();
     }
 
-    /** Writes a whole file so that a crash leaves either all of it or what was there before. */
+    /** Replaces a file atomically: a crash leaves either the new or the previous contents. */
     public static void replace(Path dir, String name, ByteBuffer bytes) throws IOException {
         replace(dir, name, (_, file) -> writeAll(file, bytes));
     }
@@ -189,7 +192,7 @@ public final class DurableFile {
         syncDirectory(dir);
     }
 
-    /** Makes the names in a directory durable, which syncing the files themselves does not. */
+    /** Makes a directory's entries durable, which syncing the files themselves does not. */
     public static void syncDirectory(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);

@@ -30,11 +30,12 @@ record LmdbShard(
     /**
      * Opens the shard in a directory, and starts its threads.
      *
-     * @param settings whose bound for hints is this shard's part
-     * @param writerPermits one for each of the node's writers that may work at once
+     * @param settings the storage settings, with the hint limit already reduced to this shard's
+     *     share
+     * @param writerPermits limits how many of the node's writer threads work at once
      * @param wallMillis this node's wall clock
-     * @param random for incarnations; nobody may be able to predict it, nor repeat it
-     * @throws DirectoryRejectedException if the shard's files are damaged
+     * @param random generates incarnations, so it must be neither predictable nor repeatable
+     * @throws DirectoryRejectedException if the shard's files are corrupt
      */
     static LmdbShard open(
             Path directory,
@@ -88,7 +89,7 @@ record LmdbShard(
     }
 
     Compaction startCompaction() throws IOException {
-        // The tables still hold the values whose deletes are only in the commit log.
+        // Flush first, because LMDB still holds values whose deletes are only in the commit log.
         try (Engine.Flush flush = engine.flush()) {
             awaitFlushes(List.of(flush));
         }
@@ -96,8 +97,8 @@ record LmdbShard(
     }
 
     /**
-     * Ends as a killed process would, as far as one can from within: what is queued is dropped, and
-     * the shard is not marked as cleanly shut down. Returns once its files are let go.
+     * Simulates a killed process: drops queued updates, and does not record a clean shutdown.
+     * Returns once the shard's files are closed.
      */
     void simulateCrash() {
         threads.simulateCrash();

@@ -40,7 +40,7 @@ final class LmdbTables implements SortedTables {
 
     private static final int VIEW_COUNT = Reader.values().length + Prefetcher.THREADS + 2;
 
-    /** All views, and room for whoever looks at the directory with LMDB's own tools. */
+    /** One reader slot per view, plus spare slots for LMDB's command-line tools. */
     private static final int MAX_READERS = VIEW_COUNT + 13;
 
     private static final int MAX_TABLES = 16;
@@ -51,7 +51,7 @@ final class LmdbTables implements SortedTables {
 
     private final Map<Reader, LmdbView> viewsByReader = new EnumMap<>(Reader.class);
 
-    /** All of them, that of the mailbox first. */
+    /** All views. The first is the event loop's. */
     private final List<LmdbView> views = new ArrayList<>();
 
     private final ByteBuffer keyBuffer = ByteBuffer.allocateDirect(512);
@@ -63,10 +63,10 @@ final class LmdbTables implements SortedTables {
     private boolean isClosed;
     private int activeBackups;
 
-    /** Follows the commits, under the tables' monitor. */
+    /** Is notified of commits. Its methods are called with the tables' monitor held. */
     interface Observer {
 
-        /** Called before each commit, which fails if this does. */
+        /** Called before each commit. An exception fails the commit. */
         void beforeCommit() throws IOException;
 
         void afterCommit(Consumer<Transaction> changes);
@@ -93,9 +93,9 @@ final class LmdbTables implements SortedTables {
     }
 
     /**
-     * Opens the environment in a directory, which is made if there is none.
+     * Opens the environment in a directory, which is created if necessary.
      *
-     * @throws DirectoryRejectedException if LMDB finds its files damaged
+     * @throws DirectoryRejectedException if LMDB cannot open its files
      */
     static LmdbTables open(Path directory, StorageSettings settings) throws IOException {
         Files.createDirectories(directory);
@@ -122,25 +122,24 @@ final class LmdbTables implements SortedTables {
         return Objects.requireNonNull(viewsByReader.get(reader));
     }
 
-    /** For those who bring pages into memory. */
+    /** One view for each {@link Prefetcher} thread. */
     List<LmdbView> prefetchViews() {
         return views.subList(viewsByReader.size(), VIEW_COUNT - 2);
     }
 
     /**
-     * For a {@link DirectorySnapshot}. It is the first to be waited for, so no other reader waits
-     * behind it.
+     * The view for a {@link DirectorySnapshot}. {@link #withAllViewsLocked} locks it first, so
+     * other readers are not blocked while that method waits for a snapshot.
      */
     LmdbView snapshotView() {
         return views.getLast();
     }
 
-    /** For a {@link Compaction}. */
     LmdbView compactionView() {
         return views.get(VIEW_COUNT - 2);
     }
 
-    /** Sets the only observer, or removes it. */
+    /** Sets the only observer. Null removes it. */
     synchronized void setObserver(@Nullable Observer newObserver) {
         observer = newObserver;
     }
@@ -149,7 +148,7 @@ final class LmdbTables implements SortedTables {
         return isClosed;
     }
 
-    /** From now on all readers use the other's environment, and the other has this one's. */
+    /** Exchanges LMDB environments with {@code other}, including those that the views read. */
     synchronized void swapEnvironments(LmdbTables other) {
         withAllViewsLocked(() -> {
             for (int i = 0; i < VIEW_COUNT; i++) {
@@ -166,7 +165,7 @@ final class LmdbTables implements SortedTables {
         });
     }
 
-    /** Whether a backup needs the present file and its map. */
+    /** Whether a backup is using the current file and its memory map. */
     synchronized boolean isBackingUp() {
         return activeBackups > 0;
     }
@@ -175,7 +174,10 @@ final class LmdbTables implements SortedTables {
         activeBackups--;
     }
 
-    /** Lets so many bytes be added before the map has to grow. That costs addresses alone. */
+    /**
+     * Registers a backup, and enlarges the memory map in advance so that {@code bytes} more fit
+     * into it. This costs only address space.
+     */
     synchronized void beginBackup(long bytes) {
         activeBackups++;
         long targetBytes = Math.min(mapMaxBytes, Long.highestOneBit(endBytes() + bytes) << 1);
@@ -201,7 +203,7 @@ final class LmdbTables implements SortedTables {
         currentObserver.afterCommit(changes);
     }
 
-    /** Commits without telling the observer. */
+    /** Commits without notifying the observer. */
     synchronized void write(Consumer<WriteTransaction> changes) throws IOException {
         while (true) {
             try (Txn<ByteBuffer> transaction = env.txnWrite()) {
@@ -256,7 +258,7 @@ final class LmdbTables implements SortedTables {
         return keyBuffer.clear().put(key).flip();
     }
 
-    /** Makes the map larger; false if it is as large as it may be. */
+    /** Doubles the memory map, up to its limit. Returns false if it is already at the limit. */
     private boolean growMap() {
         long newMapBytes = Math.min(2 * mapBytes, mapMaxBytes);
         if (newMapBytes <= mapBytes) {
@@ -267,7 +269,7 @@ final class LmdbTables implements SortedTables {
         return true;
     }
 
-    /** Sets the map's size. The caller has no view open; other readers are waited for. */
+    /** Resizes the memory map once all readers have finished. The caller must have no view open. */
     void growMap(long bytes) {
         withAllViewsLocked(() -> {
             env.setMapSize(bytes);
@@ -276,8 +278,9 @@ final class LmdbTables implements SortedTables {
     }
 
     /**
-     * Runs a task while nobody looks into the map; whoever does is waited for. The mailbox is kept
-     * out last, so that it does not wait for those who wait for the disk.
+     * Waits for all readers to finish, and runs a task while they are locked out. The event loop's
+     * view is locked last, so that the event loop does not wait for readers that are blocked on the
+     * disk.
      */
     void withAllViewsLocked(Runnable task) {
         views.reversed().forEach(LmdbView::lock);
@@ -288,7 +291,7 @@ final class LmdbTables implements SortedTables {
         }
     }
 
-    /** Damages the last byte of a row. For tests. */
+    /** Corrupts the last byte of a row. For tests. */
     void corruptRow(ShardTable table, byte[] key) {
         try (Txn<ByteBuffer> transaction = env.txnWrite()) {
             Dbi<ByteBuffer> dbi = Objects.requireNonNull(tables.get(table));

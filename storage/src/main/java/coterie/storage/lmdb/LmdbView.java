@@ -32,9 +32,9 @@ final class LmdbView implements SortedTables.View {
     private boolean isUsable = true;
 
     /**
-     * One that is not open yet.
+     * Creates a closed view.
      *
-     * @param transaction a read transaction that nobody else uses
+     * @param transaction a read transaction for this view's exclusive use
      */
     LmdbView(Txn<ByteBuffer> transaction, Map<ShardTable, Dbi<ByteBuffer>> tables) {
         this.transaction = transaction;
@@ -95,7 +95,7 @@ final class LmdbView implements SortedTables.View {
 
         @Override
         public boolean seek(byte[] key) {
-            // A peer may ask for a listing behind what is too long to be a key.
+            // A peer may request a listing that starts at a position longer than any valid key.
             ByteBuffer start =
                     key.length <= keyBuffer.capacity()
                             ? keyBuffer.clear()
@@ -150,17 +150,20 @@ final class LmdbView implements SortedTables.View {
         }
     }
 
-    /** How many entries, and how many pages, a table has in this view. */
+    /** A table's entry and page counts in this view. */
     Stat stat(ShardTable table) {
         return table(table).stat(transaction);
     }
 
-    /** Whether the map's growth, or the shard's end, waits for this view. */
+    /**
+     * Whether a thread is waiting for this view, for example to grow the memory map or close the
+     * shard.
+     */
     boolean hasWaiters() {
         return lock.hasQueuedThreads();
     }
 
-    /** Lets nobody in until {@link #unlock}. */
+    /** Blocks readers until {@link #unlock}. */
     void lock() {
         lock.lock();
     }
@@ -170,7 +173,7 @@ final class LmdbView implements SortedTables.View {
     }
 
     /**
-     * Exchanges the environments that the two views look at. Only while both are closed and this is
+     * Exchanges the environments that the two views read. Both views must be closed, and this one
      * locked.
      */
     void swapEnvironments(LmdbView other) {
@@ -182,10 +185,10 @@ final class LmdbView implements SortedTables.View {
         other.tables = ownTables;
     }
 
-    /** Ends the transaction permanently. Only while locked. */
+    /** Ends the transaction permanently. The caller must hold the lock. */
     void dispose() {
         isUsable = false;
-        transaction.renew(); // one that is reset would not be given back
+        transaction.renew(); // closing a reset transaction would not free it
         transaction.close();
     }
 }

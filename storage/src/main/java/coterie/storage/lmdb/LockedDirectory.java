@@ -35,7 +35,7 @@ public final class LockedDirectory implements AutoCloseable {
 
     private static final System.Logger LOG = System.getLogger(LockedDirectory.class.getName());
 
-    /** What Linux and macOS call the file systems whose files other machines may change. */
+    /** The names on Linux and macOS of file system types whose files other machines may change. */
     private static final Pattern REMOTE_FILE_SYSTEMS =
             Pattern.compile(
                     "nfs[0-9]*|cifs|smb[a-z0-9]*|9p|virtiofs|vboxsf|afs|afpfs|webdav|ceph|lustre|gpfs|gfs2|ocfs2|beegfs"
@@ -52,9 +52,9 @@ public final class LockedDirectory implements AutoCloseable {
     }
 
     /**
-     * Claims a directory, and makes it if there is none.
+     * Locks a directory, which is created if necessary.
      *
-     * @throws DirectoryRejectedException if it is in use, damaged, or of a newer format
+     * @throws DirectoryRejectedException if it is in use, corrupt, or of a newer format
      * @throws IOException if it cannot be read or written
      */
     public static LockedDirectory acquire(Path path) throws IOException {
@@ -69,7 +69,7 @@ public final class LockedDirectory implements AutoCloseable {
         }
     }
 
-    /** Whether there is a directory that version 0.1.0 created. It need not be claimed for that. */
+    /** Whether the path is a data directory that version 0.1.0 created. Needs no lock. */
     public static boolean isFromFirstRelease(Path path) {
         try {
             return DirectoryLabel.read(path).release() == 1;
@@ -78,7 +78,7 @@ public final class LockedDirectory implements AutoCloseable {
         }
     }
 
-    /** Some containers hide where a directory is mounted, which is no reason not to use it. */
+    /** An unknown file system type is not an error, because some containers hide their mounts. */
     private static void warnIfRemote(Path path) {
         String type;
         try {
@@ -98,12 +98,12 @@ public final class LockedDirectory implements AutoCloseable {
         }
     }
 
-    /** Whether files on a file system of this type may change behind LMDB's back. */
+    /** Whether other machines may change files on a file system of this type. */
     static boolean isRemote(String type) {
         return REMOTE_FILE_SYSTEMS.matcher(type).matches();
     }
 
-    @SuppressWarnings("StreamResourceLeak") // the channel stays open as long as the lock is to hold
+    @SuppressWarnings("StreamResourceLeak") // the channel must stay open to hold the lock
     private static FileChannel lock(Path path) throws IOException {
         FileChannel channel =
                 FileChannel.open(
@@ -146,27 +146,29 @@ public final class LockedDirectory implements AutoCloseable {
         }
     }
 
-    /** The cluster that it belongs to, or null where it is nobody's yet. */
+    /** The cluster that owns the directory, or null if the directory is unassigned. */
     public @Nullable ClusterId cluster() {
         return label == null ? null : label.cluster();
     }
 
-    /** The node that it belongs to, or null where it is nobody's yet. */
+    /** The node that owns the directory, or null if the directory is unassigned. */
     public @Nullable NodeId node() {
         return label == null ? null : label.node();
     }
 
-    /** The file for what the node knows of the cluster's agreement. */
+    /** The file that stores the node's state of the metadata log. */
     public DurableFile metadataLogFile() {
         return new DurableFile(path, DataDirectory.METADATA_FILE_NAME);
     }
 
-    /** The file for what the node remembers of its own lives and of other members'. */
+    /** The file that records the process runs of this node and of other members. */
     public DurableFile runHistoryFile() {
         return DurableFile.withCopyDetection(path, DataDirectory.RUN_HISTORY_FILE_NAME);
     }
 
-    /** Whether it has fewer shards than were made in it. They would be made again, and empty. */
+    /**
+     * Whether a shard's subdirectory is missing. Opening that shard would recreate it without data.
+     */
     public boolean hasMissingShards() {
         return label != null
                 && IntStream.range(0, label.shards().shards())
@@ -175,10 +177,11 @@ public final class LockedDirectory implements AutoCloseable {
     }
 
     /**
-     * Opens it as this node's. The directory is the claim's no more if this returns.
+     * Opens the directory for a node. On success, the result takes over the lock.
      *
-     * @param settings whose number of shards is heard only if the directory was nobody's
-     * @throws DirectoryRejectedException if it belongs to another node or cluster
+     * @param settings the storage settings; their shard count applies only to an unassigned
+     *     directory
+     * @throws DirectoryRejectedException if the directory belongs to another node or cluster
      */
     public DataDirectory open(ClusterId cluster, NodeId node, StorageSettings settings)
             throws IOException {
@@ -215,8 +218,8 @@ public final class LockedDirectory implements AutoCloseable {
     }
 
     /**
-     * Makes a shard of what {@link DirectorySnapshot#writeShard} wrote. No node starts on the
-     * directory until it has its {@link #label}.
+     * Creates a shard from the output of {@link DirectorySnapshot#writeShard}. No node can start on
+     * the directory until {@link #writeLabel} is called.
      *
      * @param isSingleNodeRestore see {@link ShardCopy#restore}
      */
@@ -227,7 +230,8 @@ public final class LockedDirectory implements AutoCloseable {
         try (LmdbTables tables = LmdbTables.open(directory, StorageSettings.defaults(1))) {
             ShardCopy.restore(rows, tables::commit, isSingleNodeRestore);
         } catch (IOException | LmdbException e) {
-            // A failure to enlarge the map is not wrapped.
+            // A failure to enlarge the memory map arrives as a bare LmdbException; other LMDB
+            // errors are wrapped.
             if ((e instanceof LmdbException ? e : e.getCause())
                     instanceof LmdbException lmdbError) {
                 throw new IOException(StorageErrors.reason(lmdbError), e);
@@ -237,7 +241,7 @@ public final class LockedDirectory implements AutoCloseable {
         DurableFile.syncDirectory(directory);
     }
 
-    /** Makes a restored directory the node's. */
+    /** Assigns a restored directory to a node. */
     public void writeLabel(ClusterId cluster, NodeId node, int shards, int release)
             throws IOException {
         new DirectoryLabel(
@@ -250,7 +254,7 @@ public final class LockedDirectory implements AutoCloseable {
                 .write(path);
     }
 
-    /** Gives the directory back unopened. */
+    /** Releases the lock of a directory that was not opened. */
     @Override
     public void close() throws IOException {
         lockFile.close();

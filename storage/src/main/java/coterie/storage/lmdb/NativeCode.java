@@ -31,7 +31,7 @@ final class NativeCode {
 
     private static final String LMDB_FILE_NAME = "lmdb.so";
 
-    /** Whether the operator has named LMDB's library, as that of the system. */
+    /** Whether the operator has configured an LMDB library, such as the system's. */
     private static final boolean HAS_CUSTOM_LMDB_LIBRARY =
             System.getProperty(TargetName.LMDB_NATIVE_LIB_PROP) != null;
 
@@ -40,9 +40,10 @@ final class NativeCode {
     private NativeCode() {}
 
     /**
-     * Loads it, unless this process has done so, and keeps it for the next start.
+     * Extracts the libraries, keeps them for the next start, and loads them once per process.
      *
-     * @throws IOException if neither the data directory nor that for temporary files allows it
+     * @throws IOException if they can run from neither the data directory nor the temporary
+     *     directory
      */
     static synchronized void load(Path dataDirectory) throws IOException {
         Path nativeDirectory = dataDirectory.resolve(DIRECTORY_NAME);
@@ -65,7 +66,11 @@ final class NativeCode {
         }
     }
 
-    /** A directory of an earlier version has no library yet. The shard makes its reserve again. */
+    /**
+     * Frees space on a full disk by deleting shard 0's reserve file, and returns whether it
+     * existed. A directory from an older release has no libraries yet, and needs that space. The
+     * shard recreates its reserve later.
+     */
     private static boolean releaseDiskReserve(Path dataDirectory) throws IOException {
         return Files.deleteIfExists(
                 dataDirectory
@@ -116,7 +121,8 @@ final class NativeCode {
     }
 
     /**
-     * Has the files stand in a directory. Returns why they cannot be loaded from there, or null.
+     * Extracts the libraries into a directory. Returns the reason why they cannot be loaded from
+     * there, or null on success.
      */
     private static @Nullable IOException tryExtractLibraries(Path directory) {
         try {
@@ -128,7 +134,7 @@ final class NativeCode {
                 files.add(extract(lmdbResourceName(), directory.resolve(LMDB_FILE_NAME)));
             }
             for (Path file : files) {
-                // The system says of no file that it can be run where the disk is mounted noexec.
+                // On a noexec mount, no file is reported as executable.
                 if (!file.toFile().setExecutable(true) || !Files.isExecutable(file)) {
                     return new IOException(file + " cannot be run");
                 }
@@ -139,7 +145,7 @@ final class NativeCode {
         }
     }
 
-    /** Writes the file, unless this very code stands there already. */
+    /** Copies a resource to the file, unless the file already has the same contents. */
     private static Path extract(String name, Path file) throws IOException {
         byte[] code;
         try (InputStream in = NativeCode.class.getResourceAsStream("/" + name)) {
@@ -150,7 +156,7 @@ final class NativeCode {
             code = in.readAllBytes();
         }
         if (!Files.exists(file) || !Arrays.equals(code, Files.readAllBytes(file))) {
-            // That of another version makes room for this one.
+            // Delete the other version first, to free disk space.
             Files.deleteIfExists(file);
             Path tempFile = file.resolveSibling(file.getFileName() + ".tmp");
             Files.write(tempFile, code);
@@ -159,7 +165,7 @@ final class NativeCode {
         return file;
     }
 
-    /** The name of what calls LMDB's code on this machine. */
+    /** The resource name of this platform's jffi library, through which lmdbjava calls LMDB. */
     private static String jffiResourceName() {
         String osName = System.getProperty("os.name").split(" ", -1)[0];
         String architecture = System.getProperty("os.arch").replace("amd64", "x86_64");
@@ -169,8 +175,9 @@ final class NativeCode {
     }
 
     /**
-     * The name of LMDB's code for this machine. Whoever asks lmdbjava for it has settled that it
-     * unpacks the code by itself, so a second copy of its class is asked.
+     * The resource name of this platform's LMDB library. Initializing lmdbjava's {@code TargetName}
+     * now would commit lmdbjava to extracting the library itself, so the name is read from a copy
+     * of that class in a separate class loader.
      */
     private static String lmdbResourceName() throws IOException {
         URL jar = TargetName.class.getProtectionDomain().getCodeSource().getLocation();
@@ -179,7 +186,7 @@ final class NativeCode {
             Class<?> targetNameClass = isolatedLoader.loadClass(TargetName.class.getName());
             return (String) targetNameClass.getField("RESOLVED_FILENAME").get(null);
         } catch (ReflectiveOperationException | LinkageError e) {
-            throw new IOException("lmdbjava does not say which native code it needs", e);
+            throw new IOException("cannot determine the name of lmdbjava's native library", e);
         }
     }
 

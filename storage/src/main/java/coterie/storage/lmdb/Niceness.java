@@ -14,15 +14,15 @@ import java.util.Locale;
 final class Niceness {
 
     /**
-     * A fifth of another thread's share. A thread that gets less could fall behind, or keep the
-     * whole JVM waiting for a safepoint.
+     * Gives a fifth of a normal thread's CPU share. A thread that gets less could fall behind, or
+     * keep the whole JVM waiting for a safepoint.
      */
     static final int BACKGROUND_NICENESS = 7;
 
     private Niceness() {}
 
-    /** Lowers the calling thread's priority permanently. Where that fails it stays as it is. */
-    @SuppressWarnings("restricted") // native access is granted to all, for LMDB
+    /** Lowers the calling thread's priority permanently. A failure is ignored. */
+    @SuppressWarnings("restricted") // native access is already enabled for LMDB
     static void lowerThreadPriority() {
         if (!System.getProperty("os.name").toLowerCase(Locale.ROOT).contains("linux")) {
             return;
@@ -39,7 +39,7 @@ final class Niceness {
         try {
             nice.invokeExact(BACKGROUND_NICENESS);
         } catch (Throwable e) {
-            throw new AssertionError("a call of nice throws nothing", e);
+            throw new AssertionError("unexpected exception from nice(2)", e);
         }
     }
 }

@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class PageFaults {
 
-    /** The calling thread's. */
+    /** Selects the statistics of the calling thread. */
     private static final int RUSAGE_THREAD = 1;
 
-    /** Of struct rusage, where a long has 64 bits. */
+    /** The size of {@code struct rusage} on 64-bit systems. */
     private static final long RUSAGE_BYTES = 144;
 
-    /** Where {@code ru_majflt} begins in it. */
+    /** The offset of {@code ru_majflt} in {@code struct rusage}. */
     private static final long MAJOR_FAULTS_OFFSET = 72;
 
     private static final @Nullable MethodHandle GETRUSAGE = getrusage();
@@ -38,7 +38,7 @@ final class PageFaults {
 
     private PageFaults() {}
 
-    @SuppressWarnings("restricted") // native access is granted to all, for LMDB
+    @SuppressWarnings("restricted") // native access is already enabled for LMDB
     private static @Nullable MethodHandle getrusage() {
         boolean isLinux =
                 System.getProperty("os.name").toLowerCase(Locale.ROOT).contains("linux")
@@ -61,8 +61,8 @@ final class PageFaults {
     }
 
     /**
-     * Whether the calling thread had to wait since it last asked, or may have where the system does
-     * not tell. Takes less than a microsecond.
+     * Whether the calling thread has had a major page fault since its last call. Always true if the
+     * system does not report faults. Takes less than a microsecond.
      */
     static boolean hasFaultedSinceLastCheck() {
         return GETRUSAGE == null || PER_THREAD.get().hasCountIncreased(GETRUSAGE);
@@ -73,7 +73,7 @@ final class PageFaults {
         try {
             status = (int) getrusage.invokeExact(RUSAGE_THREAD, usage);
         } catch (Throwable e) {
-            throw new AssertionError("a call of getrusage throws nothing", e);
+            throw new AssertionError("unexpected exception from getrusage(2)", e);
         }
         if (status != 0) {
             return true;

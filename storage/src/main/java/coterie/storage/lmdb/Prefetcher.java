@@ -26,34 +26,34 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It detects disk access from the duration of reads, and checks a slow read against the
  * operating system's page faults ({@link PageFaults}). After two reads have waited for the disk,
- * later reads are <em>prefetched</em>. They run on the mailbox once their pages are loaded, so that
- * a read and its consequences remain one step. Prefetching stops after enough reads that did not
- * need the disk.
+ * later reads are <em>prefetched</em>. They still run on the event loop once their pages are
+ * loaded, so that nothing can happen between a read and its listener. Prefetching stops after
+ * enough reads that did not need the disk.
  */
 final class Prefetcher {
 
     /** How many of a shard's reads may wait for the disk at once. */
     static final int THREADS = 8;
 
-    /** The most that wait for one of the threads; beyond, a read is made where it is. */
+    /** When the queue is full, further reads run on the calling thread without prefetching. */
     static final int MAX_QUEUED_READS = 1_024;
 
     /**
-     * What takes longer may not have found its pages in memory: found there, 2 to 10 µs, and its
-     * bytes.
+     * A slower read may have waited for the disk. A read from memory takes 2 to 10 µs, plus the
+     * time per byte.
      */
     static final long SLOW_READ_NANOS = 100_000;
 
-    /** What each byte of a value may take besides, to be checked and copied. */
+    /** The extra time allowed for verifying and copying each byte of a value. */
     static final long NANOS_PER_BYTE = 1;
 
-    /** So many quick ones in a row let reads be made at once again. */
+    /** Prefetching stops after this many consecutive fast reads. */
     static final int FAST_READS_TO_STOP = 64;
 
     /**
-     * So many quick ones in a row make a slow one forgotten. Another one before is not by chance: a
-     * page that nobody read for long, or, where the system does not tell, a thread that had to
-     * leave its core.
+     * Prefetching starts when a second slow read occurs within this many reads. A single slow read
+     * can be chance: a rarely read page or, on systems that do not report page faults, a preempted
+     * thread.
      */
     static final int SLOW_READ_WINDOW = 256;
 
@@ -68,16 +68,16 @@ final class Prefetcher {
     private final BlockingQueue<LmdbView> views;
     private final ThreadPoolExecutor threads;
 
-    /** Of no use to anyone, but for the JIT compiler, which might leave out what nobody needs. */
+    /** Written only so that the JIT compiler cannot eliminate the page accesses. */
     @SuppressWarnings("unused")
     private volatile int blackhole;
 
-    /** How many quick reads it still takes to forget the slow ones. */
+    /** The number of fast reads that remain until earlier slow reads no longer count. */
     private final AtomicInteger fastReadCountdown = new AtomicInteger();
 
     /**
-     * @param keyEncoder the key of a record in its table
-     * @param hasPageFaulted whether the calling thread had to wait for the disk since it last asked
+     * @param keyEncoder encodes a key as its table key
+     * @param hasPageFaulted whether the calling thread has waited for the disk since its last call
      */
     Prefetcher(
             String name,
@@ -101,9 +101,10 @@ final class Prefetcher {
     }
 
     /**
-     * Makes a read, at once or when its pages are there. On the mailbox.
+     * Runs a read, either immediately or once its pages are loaded. Must be called on the event
+     * loop.
      *
-     * @param listener not called if it cannot be answered
+     * @param listener not called if the lookup returns null
      */
     <T> void read(PointRead<T> lookup, Consumer<T> listener) {
         if (isPrefetching()
@@ -122,8 +123,8 @@ final class Prefetcher {
     }
 
     /**
-     * Brings in a record that the writer will read, since it would wait for those of a group one
-     * after the other.
+     * Loads a record that the writer will read. Otherwise the writer would wait for the disk once
+     * for each record of a batch.
      */
     void prefetchForWrite(Key key) {
         if (isPrefetching()) {
@@ -137,14 +138,13 @@ final class Prefetcher {
         }
     }
 
-    /** Whether what is to be read may have to come from the disk. */
     boolean isPrefetching() {
         return fastReadCountdown.get() > SLOW_READ_WINDOW;
     }
 
     /**
-     * To look so many bytes up took the calling thread so long, and nothing had been prefetched for
-     * it.
+     * Records the duration and size of a read that the calling thread made without prefetched
+     * pages.
      */
     void recordReadTime(long nanos, long bytes) {
         if (nanos - bytes * NANOS_PER_BYTE >= SLOW_READ_NANOS && hasPageFaulted.getAsBoolean()) {
@@ -163,7 +163,7 @@ final class Prefetcher {
                 try {
                     loadPages(table, recordKey);
                 } finally {
-                    onLoaded.run(); // what went wrong there goes wrong here, and is told
+                    onLoaded.run(); // the real read hits the same error, and reports it
                 }
             });
             return true;
@@ -173,7 +173,7 @@ final class Prefetcher {
     }
 
     private void loadPages(ShardTable table, byte[] recordKey) {
-        LmdbView view = views.remove(); // there are as many as threads
+        LmdbView view = views.remove(); // there is one view per thread
         long startNanos = System.nanoTime();
         try {
             view.open();
@@ -186,7 +186,7 @@ final class Prefetcher {
                 view.close();
             }
         } catch (ClosedStoreException _) {
-            return; // the read finds out
+            return; // the real read detects the closed store
         } catch (UncheckedIOException e) {
             LOG.log(System.Logger.Level.DEBUG, "could not be prefetched", e);
         } finally {
@@ -195,7 +195,7 @@ final class Prefetcher {
         recordReadTime(System.nanoTime() - startNanos, 0);
     }
 
-    /** A value of several pages is read from as many. */
+    /** Reads one byte from each page of the value, so that all pages are loaded. */
     private void touchPages(ByteBuffer stored) {
         int sum = 0;
         for (int offset = 0; offset < stored.limit(); offset += PAGE_BYTES) {
@@ -204,7 +204,7 @@ final class Prefetcher {
         blackhole = sum;
     }
 
-    /** Nothing is prefetched any more; reads that wait for it are not made. */
+    /** Stops prefetching, and drops the queued reads. */
     void close() {
         threads.shutdownNow();
     }

@@ -23,7 +23,7 @@ public final class RestoreTarget implements AutoCloseable {
 
     private static final String MARKER_NAME = "restore.unfinished";
 
-    /** What is not data. The Kubernetes start script writes pod-id. */
+    /** Files that do not count as data. The Kubernetes start script writes pod-id. */
     private static final Set<String> IGNORED_FILES =
             Set.of(
                     "lost+found",
@@ -78,7 +78,10 @@ public final class RestoreTarget implements AutoCloseable {
                 || name.startsWith(DirectoryLabel.FILE_NAME + ".");
     }
 
-    /** The label is written last, so a directory that has one is complete. */
+    /**
+     * Deletes the files of an unfinished restore. The directory's label file is written last, so
+     * its presence means that the restore is complete.
+     */
     private void removeUnfinished() throws IOException {
         if (Files.exists(path.resolve(DirectoryLabel.FILE_NAME))) {
             return;

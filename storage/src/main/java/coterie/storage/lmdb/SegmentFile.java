@@ -30,7 +30,7 @@ final class SegmentFile implements Segment {
         this.bytes = bytes;
     }
 
-    /** Those of the shard in a directory. */
+    /** The segments in a shard's directory. */
     static SegmentStore inDirectory(Path dir) {
         return new SegmentStore() {
             @Override
@@ -106,7 +106,7 @@ final class SegmentFile implements Segment {
         }
     }
 
-    /** Piece by piece, since Java keeps a copy of the largest one. */
+    /** Writes in chunks, because the JDK caches a direct buffer as large as the largest write. */
     @Override
     public void write(byte[] entry, int length, long offset) throws IOException {
         for (int writtenBytes = 0; writtenBytes < length; ) {

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ShardThreads implements EngineRuntime {
 
-    /** The most scans and listings that wait. */
+    /** The maximum number of queued scans and listings. */
     static final int MAX_WAITING_READS = 1_024;
 
     private final String name;
@@ -51,10 +51,10 @@ final class ShardThreads implements EngineRuntime {
     private volatile boolean isCrashSimulated;
 
     /**
-     * None of them runs yet but on demand.
+     * Creates the executors. The writer does not run until {@link #start}.
      *
-     * @param writerPermits one for each of the node's writers that may work at once: while another
-     *     one works, more gathers for this one, and shares a sync
+     * @param writerPermits limits how many of the node's writers work at once. While a writer waits
+     *     for a permit, more updates accumulate and share its next sync
      */
     ShardThreads(
             String name,
@@ -117,7 +117,7 @@ final class ShardThreads implements EngineRuntime {
         shutDown();
     }
 
-    /** Whoever wakes the writer after it was asked how long to wait ends the wait. */
+    /** Clears the signal before reading the wait time, so that no later wake-up is lost. */
     private void awaitWork(Writer writer) throws InterruptedException {
         wakeSignal.drainPermits();
         long nanos = writer.waitNanos();
@@ -231,12 +231,12 @@ final class ShardThreads implements EngineRuntime {
             });
             return true;
         } catch (RejectedExecutionException _) {
-            // The reader may have taken it in an earlier turn.
+            // An earlier task on the scan thread may already have taken the urgent read.
             return isUrgent && !urgentReads.remove(task);
         }
     }
 
-    /** Runs only those that are already waiting, so that clients cannot starve repair. */
+    /** Runs only the urgent reads that are already queued, so that clients cannot starve repair. */
     private void runUrgentReads() {
         for (int remaining = urgentReads.size(); remaining > 0; remaining--) {
             Runnable read = urgentReads.poll();
@@ -258,7 +258,7 @@ final class ShardThreads implements EngineRuntime {
         CompletableFuture<Void> _ = terminated.thenRun(() -> mailbox.post(onClosed));
     }
 
-    /** Has the writer end where it is, as far as one can from within. */
+    /** Makes the writer stop after its current iteration, without a clean shutdown. */
     void simulateCrash() {
         isCrashSimulated = true;
     }

@@ -31,7 +31,10 @@ final class StorageErrors {
 
     private StorageErrors() {}
 
-    /** Whether it will pass once there is room. */
+    /**
+     * Whether the error is caused by a lack of space, so that a retry can succeed once space is
+     * freed.
+     */
     static boolean isNoSpace(IOException e) {
         if (e.getCause() instanceof LmdbException lmdbError) {
             return isNoSpace(lmdbError);
@@ -49,7 +52,7 @@ final class StorageErrors {
                                 || lmdbError.getResultCode() == QUOTA_EXCEEDED));
     }
 
-    /** The cause for an operator, without LMDB's codes. */
+    /** Describes the cause for an operator, without LMDB's codes. */
     static String reason(LmdbException e) {
         if (e instanceof Env.MapFullException) {
             return "the shard has reached its maximum size";
@@ -69,8 +72,8 @@ final class StorageErrors {
     }
 
     /**
-     * The system's words for an error, in the language that it speaks to this process: Java's files
-     * tell an error by them alone.
+     * The system's message for an error number, in this process's locale. Java's file API
+     * identifies errors only by this message.
      */
     @SuppressWarnings("restricted") // strerror(3) takes a number, and its text is never freed
     private static String strerror(int errno) {
@@ -84,7 +87,7 @@ final class StorageErrors {
             return text.reinterpret(Long.MAX_VALUE)
                     .getString(0, Charset.forName(System.getProperty("sun.jnu.encoding")));
         } catch (Throwable e) {
-            throw new IllegalStateException("the system has no words for its error " + errno, e);
+            throw new IllegalStateException("strerror failed for errno " + errno, e);
         }
     }
 }

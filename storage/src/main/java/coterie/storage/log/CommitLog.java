@@ -15,25 +15,31 @@ import org.jspecify.annotations.Nullable;
  * A write-ahead log of entries with ascending numbers, each durable once it is appended. It
  * consists of preallocated segments, which are recycled once their entries are no longer needed.
  *
- * <p>An entry is first drafted, then assigned a position, and then written. Old data in a recycled
- * segment is never mistaken for an entry, because it has an older entry number or belongs to an
- * earlier run. Not thread-safe.
+ * <p>The caller encodes an entry into the buffer from {@link #beginEntry}, then reserves space for
+ * it, and then appends it. Old data in a recycled segment is never mistaken for an entry, because
+ * it has an older entry number or belongs to an earlier run of the process. Not thread-safe.
  */
 public final class CommitLog implements AutoCloseable {
 
-    /** The most that segments without a needed entry take, unless more is to be kept. */
+    /**
+     * The default limit on the total size of spare segments, which are empty or hold only released
+     * entries.
+     */
     public static final long DEFAULT_SPARE_BYTES = 64L << 20;
 
-    /** What an idle shard keeps of them, because deletes on a full disk need a log too. */
+    /**
+     * The size of the spare segments that an idle shard keeps, because deletes on a full disk need
+     * a log too.
+     */
     public static final long IDLE_SPARE_BYTES = 16L << 20;
 
-    /** Beyond this, the memory of a draft is given back, unless more is to be kept. */
+    /** The default size above which the entry buffer is discarded instead of reused. */
     private static final long DEFAULT_MAX_BUFFER_BYTES = 1 << 20;
 
     private final SegmentStore segmentStore;
     private final List<Segment> segments;
 
-    /** By the index of a segment, the number of the last entry in it. */
+    /** Maps a segment's index to the number of its last entry. */
     private final Map<Integer, Long> lastEntryBySegment = new TreeMap<>();
 
     private Output entryBuffer = new Output(1 << 16);
@@ -42,7 +48,7 @@ public final class CommitLog implements AutoCloseable {
     private long runId;
     private int attempts;
 
-    /** Nobody needs the entries up to this number; below 0 until that is known. */
+    /** Entries up to this number are no longer needed. Negative until the number is known. */
     private long releasedUpTo = -1;
 
     private long maxSpareBytes = DEFAULT_SPARE_BYTES;
@@ -53,26 +59,29 @@ public final class CommitLog implements AutoCloseable {
         this.segments = segments;
     }
 
-    /** Opens the log whose segments stand there; there may be none yet. */
+    /** Opens the log in a segment store, which may be empty. */
     public static CommitLog open(SegmentStore segmentStore) throws IOException {
         return new CommitLog(segmentStore, new ArrayList<>(segmentStore.open()));
     }
 
     /**
-     * What a run has left behind a number.
+     * Returns the entries that a run wrote after the given entry number.
      *
-     * @throws IOException if it cannot be read
+     * @throws IOException if the log cannot be read
      */
     public LogTail tail(long tailRunId, long afterNumber) throws IOException {
         return retainOnly(LogTail.of(scanEntries(), tailRunId, afterNumber));
     }
 
-    /** What the last run has left that wrote anything. */
+    /** Returns the entries of the most recent run that wrote any. */
     public LogTail latestTail() throws IOException {
         return retainOnly(LogTail.latest(scanEntries()));
     }
 
-    /** A start needs these entries alone, so a full disk may get the other segments back. */
+    /**
+     * Recovery needs only the tail's entries, so the other segments may be deleted if the disk is
+     * full.
+     */
     private LogTail retainOnly(LogTail tail) {
         tail.locations()
                 .forEach(location ->
@@ -104,10 +113,10 @@ public final class CommitLog implements AutoCloseable {
     }
 
     /**
-     * From now on entries are of a new run; nobody needs any that is there.
+     * Starts a new run, and releases all existing entries.
      *
-     * @param newRunId which nobody can predict
-     * @throws IOException if a segment whose making was cut short cannot be deleted
+     * @param newRunId an unpredictable random number
+     * @throws IOException if a partially created segment cannot be deleted
      */
     public void beginRun(long newRunId) throws IOException {
         for (Segment segment : List.copyOf(segments)) {
@@ -122,7 +131,7 @@ public final class CommitLog implements AutoCloseable {
         releasedUpTo = 0;
     }
 
-    /** Where the bytes of the next entry are to be written: whatever was drafted before is gone. */
+    /** Clears and returns the buffer for the next entry's bytes. */
     public Output beginEntry() {
         if (entryBuffer.array().length > maxBufferBytes) {
             entryBuffer = new Output(1 << 16);
@@ -133,9 +142,9 @@ public final class CommitLog implements AutoCloseable {
     }
 
     /**
-     * Finds a place for what is drafted.
+     * Selects the segment and offset for the buffered entry.
      *
-     * @throws IOException if there is no room for a new segment, and none that nobody needs
+     * @throws IOException if no segment is free and there is no disk space for a new one
      */
     public void reserveSpace() throws IOException {
         long bytes = roundUpToPage(entryBuffer.size());
@@ -167,16 +176,16 @@ public final class CommitLog implements AutoCloseable {
     }
 
     /**
-     * Writes what is drafted to the place that was found for it, and syncs it. Where that fails it
-     * may be tried again, with these bytes or others, under the same number.
+     * Writes the buffered entry to the reserved space, and syncs it. A failed append may be retried
+     * under the same number, with the same or different bytes.
      *
-     * @param number above those of all entries that were appended before
-     * @return how many bytes of the log it takes
+     * @param number must exceed the numbers of all entries appended so far
+     * @return the number of bytes that the entry occupies in the log
      */
     public long append(long number) throws IOException {
         Segment segment = currentSegment;
         if (segment == null) {
-            throw new IllegalStateException("there is no place");
+            throw new IllegalStateException("reserveSpace must be called before append");
         }
         int length = entryBuffer.size();
         long bytes = roundUpToPage(length);
@@ -188,20 +197,26 @@ public final class CommitLog implements AutoCloseable {
         return bytes;
     }
 
-    /** So much is released at a time; it is kept, since each new segment is written twice. */
+    /**
+     * Sets the limit for spare segments, but not below the default. It should cover the bytes that
+     * are released at a time, because a new segment costs two writes: zeros, then entries.
+     */
     public void setMaxSpareBytes(long bytes) {
         maxSpareBytes = Math.max(DEFAULT_SPARE_BYTES, bytes);
     }
 
-    /** So much memory is kept from one draft for the next, which is likely to be as large. */
+    /**
+     * Sets the size up to which the entry buffer is reused, but not below the default. Consecutive
+     * entries tend to have similar sizes.
+     */
     public void setMaxBufferBytes(long bytes) {
         maxBufferBytes = Math.max(DEFAULT_MAX_BUFFER_BYTES, bytes);
     }
 
     /**
-     * Nobody needs the entries up to a number any more.
+     * Marks the entries up to a number as no longer needed.
      *
-     * @throws IOException if a file that is too much cannot be deleted
+     * @throws IOException if an excess segment cannot be deleted
      */
     public void releaseUpTo(long upTo) throws IOException {
         releasedUpTo = upTo;
@@ -209,10 +224,10 @@ public final class CommitLog implements AutoCloseable {
     }
 
     /**
-     * Gives a disk that has run full what was kept beyond the usual, and returns whether there was
-     * any. The usual stays, since deletes need a log, too.
+     * Frees space on a full disk by deleting spare segments beyond the default limit, and returns
+     * whether there were any. The others are kept, because deletes need a log too.
      *
-     * @throws IOException if a file cannot be deleted
+     * @throws IOException if a segment cannot be deleted
      */
     public boolean freeDiskSpace() throws IOException {
         int countBefore = segments.size();
@@ -229,7 +244,7 @@ public final class CommitLog implements AutoCloseable {
                 > IDLE_SPARE_BYTES;
     }
 
-    /** Gives back the spare segments that an idle shard does not need. */
+    /** Deletes the spare segments that an idle shard does not need. */
     public void trimSpareSegments() throws IOException {
         dropSpareBeyond(IDLE_SPARE_BYTES);
     }

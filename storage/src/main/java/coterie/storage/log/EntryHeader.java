@@ -32,7 +32,7 @@ public record EntryHeader(int length, int attempt, long runId, long number) {
     private static final int CHECKSUM_OFFSET = Integer.BYTES;
     private static final int CHECKSUMMED_START = 2 * Integer.BYTES;
 
-    /** Completes an entry for which there is room left at the beginning of the output. */
+    /** Writes this header, with the checksum, into the space reserved at the start of the entry. */
     void writeTo(Output entry) {
         ByteBuffer bytes = ByteBuffer.wrap(entry.array(), 0, entry.size());
         bytes.putInt(0, MAGIC)
@@ -43,7 +43,10 @@ public record EntryHeader(int length, int attempt, long runId, long number) {
                 .putInt(CHECKSUM_OFFSET, checksum(bytes, 0, length));
     }
 
-    /** The header of an entry that stands whole at this place, or null. */
+    /**
+     * Returns the header at the offset, or null if no complete entry with a valid checksum starts
+     * there.
+     */
     public static @Nullable EntryHeader read(ByteBuffer bytes, int offset) {
         if (bytes.capacity() - offset < BYTES || bytes.getInt(offset) != MAGIC) {
             return null;

@@ -8,7 +8,8 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The log entries of one run after a given number, as found at start-up.
+ * The log entries that one run of the process wrote after a given entry number, as found at
+ * start-up.
  *
  * <p>An entry is written only after its predecessor is synced. A crash may therefore tear the last
  * entry, which was then never acknowledged. A missing entry before an intact one means that the
@@ -27,7 +28,10 @@ public final class LogTail {
         this.firstNumber = firstNumber;
     }
 
-    /** What some start wrote. */
+    /**
+     * Selects a run's entries after the given number. Of two entries with the same number, the
+     * later attempt wins.
+     */
     static LogTail of(Collection<Location> allLocations, long runId, long afterNumber) {
         NavigableMap<Long, Location> locations = new TreeMap<>();
         for (Location location : allLocations) {
@@ -42,7 +46,7 @@ public final class LogTail {
         return new LogTail(locations, afterNumber + 1);
     }
 
-    /** All that is there of what the last start wrote that wrote any. */
+    /** Selects all surviving entries of the most recent run that wrote any. */
     static LogTail latest(Collection<Location> allLocations) {
         if (allLocations.isEmpty()) {
             return new LogTail(Collections.emptyNavigableMap(), 1);
@@ -55,24 +59,24 @@ public final class LogTail {
         return new LogTail(runTail.locations, runTail.locations.firstKey());
     }
 
-    /** The numbers of the entries that are whole, ascending. */
+    /** The numbers of the intact entries, in ascending order. */
     public Collection<Long> entryNumbers() {
         return Collections.unmodifiableCollection(locations.keySet());
     }
 
-    /** Where they stand, in that order. */
+    /** The entries' locations, ordered by entry number. */
     Collection<Location> locations() {
         return locations.values();
     }
 
-    /** Whether one is missing before another that is whole. */
+    /** Whether an entry is missing before an intact entry. */
     public boolean hasGap() {
         return !locations.isEmpty() && locations.lastKey() - firstNumber + 1 != locations.size();
     }
 
     /**
-     * Makes the last entry durable. A killed process may have left it in the page cache alone, and
-     * it would be missed after a loss of power once the tables hold a part of it.
+     * Makes the last entry durable. A killed process may have left it only in the page cache. A
+     * power loss could then remove the entry after part of it has been applied to the tables.
      */
     public void sync() throws IOException {
         if (!locations.isEmpty()) {
@@ -84,7 +88,7 @@ public final class LogTail {
     public ByteBuffer read(long number) throws IOException {
         Location location = locations.get(number);
         if (location == null) {
-            throw new IllegalArgumentException("no entry " + number);
+            throw new IllegalArgumentException("the log's tail has no entry " + number);
         }
         return location.segment()
                 .read(location.offset() + EntryHeader.BYTES, location.header().length());

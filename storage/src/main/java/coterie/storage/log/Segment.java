@@ -10,27 +10,25 @@ import java.nio.ByteBuffer;
 public interface Segment extends AutoCloseable {
 
     /**
-     * Where entries begin: what the kernel writes at once, so that no sync touches what an earlier
-     * one made durable.
+     * Entries are aligned to the kernel's page size, so that a sync never rewrites a page that an
+     * earlier sync made durable.
      */
     int PAGE_BYTES = 4096;
 
-    /** Which one it is among those of its log. */
+    /** Identifies the segment within its log. */
     int index();
 
-    /** How long it is: whole pages. */
+    /** The segment's length, a multiple of {@link #PAGE_BYTES}. */
     long sizeBytes();
 
-    /** Writes the first bytes of an array at this place, and syncs them. */
+    /** Writes the first {@code length} bytes of the array at the offset, and syncs them. */
     void write(byte[] entry, int length, long offset) throws IOException;
 
-    /** Makes durable what an earlier process has written and not synced. */
+    /** Syncs data that an earlier process wrote but did not sync. */
     void sync() throws IOException;
 
-    /** Reads so many bytes from this place on. */
     ByteBuffer read(long offset, int length) throws IOException;
 
-    /** Gives its space back to the disk. */
     void delete() throws IOException;
 
     @Override

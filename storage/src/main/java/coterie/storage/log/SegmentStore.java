@@ -6,17 +6,19 @@ import java.util.List;
 /** The store that opens and creates the segments of one commit log. */
 public interface SegmentStore {
 
-    /** What a segment has room for, unless a single entry needs more. */
+    /** The size of a segment, unless a single entry needs more. */
     long segmentBytes();
 
-    /** Opens those that are there; if the making of one was cut short, it is shorter. */
+    /**
+     * Opens the existing segments. A partially created segment is shorter than its intended size.
+     */
     List<Segment> open() throws IOException;
 
     /**
-     * Makes one that was not there, of zeros that are written out and synced: a later sync need not
-     * change its length nor find it room.
+     * Creates a segment, fills it with zeros and syncs it, so that later syncs need not change its
+     * length or allocate blocks.
      *
-     * @throws IOException if there is no room; then there is no such segment either
+     * @throws IOException if the disk is full; no partial segment is left behind
      */
     Segment create(int index, long bytes) throws IOException;
 }

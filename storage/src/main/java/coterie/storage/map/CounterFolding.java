@@ -17,20 +17,24 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules by which a counter's totals are summed into one. Each crash of a replica and each
- * increment with a request id leaves a total.
+ * The rules for <em>folding</em>, which compacts a counter in a map. A counter's value is the sum
+ * of its subtotals. Each crash of a replica and each increment with a request id adds a subtotal,
+ * and folding replaces several subtotals by their sum.
  *
- * <p>Each replica first {@linkplain #listCandidates lists} the totals that cannot change any more.
- * After it has proved that no hint or message hides another version of them, it names those that
- * are {@linkplain #unchangedCandidates unchanged}. One replica then {@linkplain #fold folds} what
- * all have named.
+ * <p>Each replica first {@linkplain #listCandidates lists} the subtotals that cannot change any
+ * more. After it has proved that no hint or message in flight holds another version of them, it
+ * confirms those that are {@linkplain #unchangedCandidates unchanged}. One replica then {@linkplain
+ * #fold folds} the subtotals that all replicas have confirmed.
  */
 public final class CounterFolding {
 
-    /** For so long a client may repeat an increment with a request id. */
+    /** How long a client may retry an increment with a request id. */
     public static final long RETRY_WINDOW_MILLIS = 600_000;
 
-    /** A few totals cost less than the work to fold them. More than any key has replicas. */
+    /**
+     * Keeping a few totals is cheaper than folding them. This limit exceeds any key's replica
+     * count.
+     */
     public static final int MAX_UNFOLDED_TOTALS = 16;
 
     private static final int MAX_FOLDABLE_PER_MAP = 64;
@@ -52,7 +56,8 @@ public final class CounterFolding {
     /**
      * Whether the map has too many request ids or totals.
      *
-     * @param replicaCount its number of replicas, each of which keeps a total that cannot be folded
+     * @param replicaCount the number of the map's replicas, each of which keeps a total that cannot
+     *     be folded
      */
     public static boolean isDue(Siblings siblings, int replicaCount) {
         if (siblings.values().size() <= MAX_UNFOLDED_TOTALS) {
@@ -75,7 +80,7 @@ public final class CounterFolding {
     }
 
     /**
-     * The totals that this replica will not increase, and whose requests are no longer repeated.
+     * The totals that this replica will not increase, and whose requests can no longer be retried.
      *
      * @param localActor the replica's actor for the key
      * @param clusterMillis the cluster time, or {@link coterie.storage.version.Value#NO_TIME}
@@ -98,8 +103,9 @@ public final class CounterFolding {
     }
 
     /**
-     * The listed totals that the siblings still have. A request id is included only with all of its
-     * entries, or the rest would count again.
+     * The candidates that are still among the siblings. Entries with the same request id are
+     * included either all or not at all, because an entry left behind would be counted a second
+     * time.
      */
     public static List<CounterSubtotalVersion> unchangedCandidates(
             Siblings siblings, List<CounterSubtotalVersion> candidates) {
@@ -124,8 +130,8 @@ public final class CounterFolding {
     }
 
     /**
-     * Sums each counter's agreed totals into the one with the least dot. A new dot would survive a
-     * concurrent delete.
+     * Sums each counter's confirmed totals into the total with the smallest dot. The dot is reused
+     * because a new dot would survive a concurrent delete.
      */
     public static Siblings fold(Siblings siblings, List<CounterSubtotalVersion> confirmed) {
         Map<String, List<Subtotal>> byField = new TreeMap<>();

@@ -9,7 +9,10 @@ import coterie.storage.version.Sibling;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Identifies one total of a counter, as it is before or after a fold. */
+/**
+ * Identifies one version of a subtotal of a map's counter. When {@link CounterFolding} adds other
+ * subtotals into it, its dot stays the same and its revision increases.
+ */
 public record CounterSubtotalVersion(Dot dot, long revision) {
 
     private static final int MIN_BYTES = Long.BYTES + 3;

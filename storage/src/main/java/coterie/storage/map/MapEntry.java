@@ -12,19 +12,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One entry of a map: a share of a counter, an element of a set, a register's value or an enabled
- * flag.
+ * One entry of a map: a partial total of a counter, an element of a set, a register's value or an
+ * enabled flag.
  *
  * @param text the element, the register's JSON, or the request id of an increment; otherwise empty
- * @param total a counter's share, otherwise zero
- * @param revision how often totals have been folded into it
+ * @param total a counter's partial total, otherwise zero
+ * @param revision how often other totals have been added into this entry; see {@link
+ *     CounterFolding}
  */
 public record MapEntry(Kind kind, String field, String text, BigInteger total, long revision) {
 
     public static final int MAX_FIELD_BYTES = 255;
     public static final int MAX_ELEMENT_BYTES = 1_024;
 
-    /** Stored by position, so new kinds go at the end. */
+    /** The ordinals are stored, so new kinds must be appended. */
     public enum Kind {
         COUNTER,
         SET,
@@ -40,7 +41,7 @@ public record MapEntry(Kind kind, String field, String text, BigInteger total, l
         public static Kind decode(Input in) throws MalformedException {
             int number = in.u8();
             if (number >= ALL.size()) {
-                throw new MalformedException("an entry of the unknown kind " + number);
+                throw new MalformedException("map entry has unknown kind " + number);
             }
             return ALL.get(number);
         }
@@ -71,14 +72,14 @@ public record MapEntry(Kind kind, String field, String text, BigInteger total, l
         return kind == Kind.COUNTER && !text.isEmpty();
     }
 
-    /** Whether it is a total that its actor may still increase. */
+    /** Whether this is a counter total that the replica which wrote it may still increase. */
     public boolean isRunningTotal() {
         return kind == Kind.COUNTER && text.isEmpty() && revision == 0;
     }
 
     /**
-     * Equal for the entries of one element, flag, register or request id, and for the other totals
-     * of one counter.
+     * Groups the entries that describe the same set element, flag, register or request id. All
+     * totals of a counter that have no request id share one identity.
      */
     public record Identity(Kind kind, String field, String detail) {}
 

@@ -5,10 +5,11 @@ import java.util.List;
 /**
  * A client's atomic update of a map. Its removals apply first.
  *
- * @param added increments, elements, assignments and flags, at most one of each identity
- * @param removed elements and flags
+ * @param added the increments, set elements, register values and flags to add, at most one per
+ *     {@link MapEntry.Identity}
+ * @param removed the set elements and flags to remove
  * @param removedFields the names of the fields to remove, of any kind
- * @param maxBytes the size beyond which it must not grow the map
+ * @param maxBytes the size beyond which the update must not grow the map
  */
 public record MapUpdate(
         List<MapEntry> added, List<MapEntry> removed, List<String> removedFields, int maxBytes) {

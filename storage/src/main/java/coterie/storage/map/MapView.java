@@ -14,9 +14,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What a reader sees of a map's entries. Names and elements are sorted by code point.
+ * A map's contents as a client reads them. Field names and set elements are sorted by code point.
  *
- * @param registers the JSON of each register
+ * @param registers the JSON value of each register
  */
 public record MapView(
         SortedMap<String, BigInteger> counters,

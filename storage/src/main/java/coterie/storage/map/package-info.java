@@ -1,4 +1,7 @@
-/** Maps of counters, sets, registers and flags, stored as keys whose siblings are their entries. */
+/**
+ * Maps of counters, sets, registers and flags. A map is stored under one key, with one sibling for
+ * each entry.
+ */
 @NullMarked
 package coterie.storage.map;
 

@@ -3,8 +3,8 @@ package coterie.storage.merkle;
 /**
  * Adjacent leaves of a Merkle tree.
  *
- * @param splits the {@link TreeShape#splits} of the tree in which they are numbered
- * @param last inclusive
+ * @param splits the {@link TreeShape#splits} of the tree in which the leaves are numbered
+ * @param last the last leaf, inclusive
  */
 public record LeafSpan(int splits, int first, int last) {
 
@@ -18,11 +18,11 @@ public record LeafSpan(int splits, int first, int last) {
                 || first > last
                 || last >= TreeShape.MAX_BASE_LEAVES << (TreeShape.SPLIT_BITS * splits)) {
             throw new IllegalArgumentException(
-                    "leaves from " + first + " to " + last + " after " + splits + " splits");
+                    "invalid leaf range " + first + " to " + last + " after " + splits + " splits");
         }
     }
 
-    /** The leaves that cover these in a tree of another depth. */
+    /** The leaves that cover the same hash range in a tree of another depth. */
     public LeafSpan withSplits(int newSplits) {
         int bits = TreeShape.SPLIT_BITS * Math.abs(newSplits - splits);
         return newSplits < splits
@@ -30,7 +30,10 @@ public record LeafSpan(int splits, int first, int last) {
                 : new LeafSpan(newSplits, first << bits, ((last + 1) << bits) - 1);
     }
 
-    /** The same hashes as base leaves if possible, because version 0.2.0 knows no others. */
+    /**
+     * Expresses the same hash range in the leaves of an unsplit tree if possible, because version
+     * 0.2.0 does not support splits.
+     */
     public LeafSpan withoutSplitsIfPossible() {
         LeafSpan base = withSplits(0);
         return base.withSplits(splits).equals(this) ? base : this;

@@ -8,12 +8,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Merkle trees of one shard: one per partition and number of copies, created for its first
- * record. A query covers the records with <em>at least</em> a given number of copies, so its result
- * is the sum of several trees.
+ * The Merkle trees of one shard: one per partition and replica count, created for its first record.
+ * A query covers the records with <em>at least</em> a given replica count, so its result is the sum
+ * of several trees. A leaf is <em>trusted</em> if its digest is known to match the stored records.
  *
- * <p>The replicas at positions i and j of a preference list, counted from 0, share the records with
- * more than max(i, j) copies.
+ * <p>The replicas at positions i and j of a preference list, counted from 0, share the records
+ * whose replica count exceeds max(i, j).
  *
  * <p>Not thread-safe.
  */
@@ -25,9 +25,9 @@ public final class MerkleForest {
     private final BitSet changedPartitions = new BitSet();
 
     /**
-     * The trees of no records.
+     * Creates empty trees.
      *
-     * @param initiallyTrusted whether there are none; where it is false every leaf is to be
+     * @param initiallyTrusted true if the shard has no records; otherwise every leaf must be
      *     computed first
      */
     public MerkleForest(TreeShape shape, boolean initiallyTrusted) {
@@ -36,7 +36,7 @@ public final class MerkleForest {
         this.partitions = new PartitionTrees[shape.partitioner().partitions()];
     }
 
-    /** The current shape of a partition's trees, in which their leaves are numbered. */
+    /** The current shape of a partition's trees, which determines how their leaves are numbered. */
     public TreeShape shape(PartitionId partition) {
         return treesOf(partition).shape();
     }
@@ -68,42 +68,43 @@ public final class MerkleForest {
         return result;
     }
 
-    /** Whether every leaf of the partition is that of the stored records. */
+    /** Whether every leaf of the partition matches the stored records. */
     public boolean isTrusted(PartitionId partition) {
         PartitionTrees trees = partitions[partition.value()];
         return trees == null ? initiallyTrusted : trees.isTrusted();
     }
 
-    /** A record was changed by a commit. */
+    /** Applies a committed change to a record. */
     public void apply(RecordChange change) {
         treesForUpdate(change.partition()).apply(change);
     }
 
-    /** A record failed its checksum: its leaf can be that of the stored records no more. */
+    /**
+     * Handles a record that failed its checksum, whose leaf may no longer match the stored records.
+     */
     public void onCorruptRecord(PartitionId partition, Key key) {
         treesForUpdate(partition).onCorruptRecord(key);
     }
 
-    /** Forgets what all of a range of leaves counted. */
+    /** Clears a range of leaves, and marks them as untrusted. */
     public void invalidate(PartitionId partition, int firstLeaf, int lastLeaf) {
         treesForUpdate(partition).invalidate(firstLeaf, lastLeaf);
     }
 
-    /** Forgets all, for everything must be computed again. */
     public void invalidateAll() {
         for (PartitionId partition : shape.partitioner().all()) {
             treesForUpdate(partition).invalidate(0, shape(partition).leafCount() - 1);
         }
     }
 
-    /** How many leaves of a range are not trusted. */
     public int untrustedLeafCount(PartitionId partition, int firstLeaf, int lastLeaf) {
         return treesOf(partition).untrustedLeafCount(firstLeaf, lastLeaf);
     }
 
     /**
-     * What is to be read next for the leaves of a range, or null if all are trusted. No other
-     * method is called before each record that was read went through {@link #addScannedRecord}.
+     * Returns the next untrusted leaves to scan within a range, or null if all are trusted. The
+     * caller must pass every record that it reads to {@link #addScannedRecord} before calling any
+     * other method.
      */
     public @Nullable RehashRange nextUntrustedRange(
             PartitionId partition, int firstLeaf, int lastLeaf) {
@@ -111,9 +112,10 @@ public final class MerkleForest {
     }
 
     /**
-     * The next record of a stretch, in the order of the stored ones (hash, then bucket and key).
+     * Adds the next record of a scan. Records must arrive in storage order (hash, then bucket and
+     * key).
      *
-     * @param contribution what it counts for, or null if it failed its checksum
+     * @param contribution null if the record failed its checksum
      */
     public void addScannedRecord(
             PartitionId partition,
@@ -123,20 +125,21 @@ public final class MerkleForest {
         treesForUpdate(partition).addScannedRecord(range, key, contribution);
     }
 
-    /** The stretch has no more records: its leaves are trusted. */
+    /** Marks the range's leaves as trusted, after all its records were scanned. */
     public void finishRange(PartitionId partition, RehashRange range) {
         treesForUpdate(partition).finishRange(range);
     }
 
     /**
-     * A node with its children. A node below the leaves is not trusted.
+     * Returns the digests of a tree node and its children. A node deeper than this tree's leaves is
+     * reported as untrusted.
      *
      * @param commit the number of the last commit
-     * @throws IllegalArgumentException if there is no such node
+     * @throws IllegalArgumentException if no tree can have the node
      */
     public TreeView view(TreeQuery query, long commit) {
         if (!shape.isValidAtSomeDepth(query.level(), query.index())) {
-            throw new IllegalArgumentException("no node " + query);
+            throw new IllegalArgumentException("tree node is out of range: " + query);
         }
         PartitionTrees trees = treesOf(query.partition());
         TreeShape currentShape = trees.shape();
@@ -154,12 +157,12 @@ public final class MerkleForest {
         return new TreeView(commit, trees.isTrusted(), sum, children, currentShape.splits(), false);
     }
 
-    /** The partition's trees, to be saved. */
+    /** Returns a snapshot of the partition's trees for saving. */
     public TreeSnapshot snapshot(PartitionId partition) {
         return treesOf(partition).snapshot();
     }
 
-    /** The partition's trees as they were saved. */
+    /** Replaces the partition's trees with a saved snapshot. */
     public void restore(PartitionId partition, TreeSnapshot snapshot) {
         TreeShape savedShape = shape.withMinLeaves(snapshot.leafCount());
         if (snapshot.leafCount() != savedShape.leafCount()) {

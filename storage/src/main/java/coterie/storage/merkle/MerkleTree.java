@@ -17,7 +17,7 @@ final class MerkleTree {
 
     private final TreeShape shape;
 
-    /** By level and group, the two halves of each node's digest. */
+    /** Indexed by level and group. A group holds the high and low halves of its nodes' digests. */
     private final long[][] @Nullable [] levels;
 
     MerkleTree(TreeShape shape) {
@@ -28,7 +28,7 @@ final class MerkleTree {
         }
     }
 
-    /** Adds to a leaf, and to all nodes above it. */
+    /** Adds a digest to a leaf and all its ancestors. */
     void add(int leaf, VersionDigest digest) {
         int leafBits = shape.hashBitsAt(shape.depth());
         for (int level = 0; level < levels.length; level++) {
@@ -44,7 +44,6 @@ final class MerkleTree {
         }
     }
 
-    /** The digest of a node. */
     VersionDigest digest(int level, int index) {
         long[] group = levels[level][index / GROUP_SIZE];
         int offset = 2 * (index % GROUP_SIZE);
@@ -65,7 +64,7 @@ final class MerkleTree {
         }
     }
 
-    /** Makes a leaf that of no record. */
+    /** Resets a leaf to the empty digest, and updates its ancestors. */
     void clear(int leaf) {
         add(leaf, VersionDigest.NONE.minus(digest(shape.depth(), leaf)));
     }

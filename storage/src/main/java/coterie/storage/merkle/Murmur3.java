@@ -32,11 +32,14 @@ final class Murmur3 {
     private long wordCount;
 
     /**
-     * The digest of a version. The words are: copies; the length of the bucket, its characters; the
-     * length of the key, its bytes (eight in a word, the first the lowest, the last word filled
-     * with zeros); then three lists, each its length and its dots: the context's vector, its single
-     * dots, the siblings, each of which is followed by 1 if it is a tombstone, its revision plus 1
-     * if it is a folded total, else 0. A dot is its incarnation, its birth, its counter.
+     * Computes the digest of a key's version. The hashed words are, in order: the replica count;
+     * the bucket's length and characters; the key's length and bytes (eight per word,
+     * little-endian, zero-padded); and three length-prefixed lists of dots: the context's vector,
+     * its single dots, and the siblings.
+     *
+     * <p>A dot is hashed as its actor's incarnation and first counter, and then its own counter. A
+     * sibling's dot is followed by 1 for a tombstone, the revision plus 1 for a folded counter
+     * total, and 0 otherwise.
      */
     static VersionDigest digest(Key key, Siblings siblings, int replicaCount) {
         Murmur3 hash = new Murmur3();
@@ -97,7 +100,7 @@ final class Murmur3 {
         }
     }
 
-    /** Takes the next word; every second one completes a block of the algorithm. */
+    /** Adds the next word. Every second word completes a 128-bit block. */
     void add(long word) {
         if ((wordCount++ & 1) == 0) {
             pendingWord = word;
@@ -109,7 +112,7 @@ final class Murmur3 {
         h2 = (Long.rotateLeft(h2, 31) + h1) * 5 + 0x38495AB5;
     }
 
-    /** The hash of all words taken. */
+    /** Returns the hash of all added words. */
     VersionDigest finish() {
         if ((wordCount & 1) == 1) {
             h1 ^= Long.rotateLeft(pendingWord * C1, 31) * C2;

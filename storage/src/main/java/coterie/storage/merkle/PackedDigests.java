@@ -5,7 +5,10 @@ import java.util.AbstractList;
 import java.util.Arrays;
 import java.util.Objects;
 
-/** Leaf digests in one array, because writes wait while a checkpoint copies all of them. */
+/**
+ * A list of leaf digests packed into one array. It must be fast to build, because writes wait while
+ * a checkpoint copies all digests.
+ */
 final class PackedDigests extends AbstractList<LeafDigest> {
 
     private static final int WORDS_PER_LEAF = 3;

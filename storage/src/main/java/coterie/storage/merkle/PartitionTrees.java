@@ -10,26 +10,26 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Merkle trees of one partition, and the set of their leaves that are trusted.
+ * The Merkle trees of one partition, and which of their leaves are <em>trusted</em>, meaning known
+ * to match the stored records.
  *
- * <p>An untrusted leaf includes no records, except while it is being recomputed. It then includes
- * the records up to the <em>front</em>, the last record read. A change to a record that the front
- * has passed is applied immediately, and any other change when the front reaches it. Leaves can
- * therefore be recomputed in arbitrarily small steps while the store changes.
+ * <p>An untrusted leaf includes no records, except while a scan recomputes it. It then includes the
+ * records up to the last scanned key. A change to a record that the scan has passed is applied
+ * immediately, and the scan picks up any other change later. Leaves can therefore be recomputed in
+ * arbitrarily small steps while the store changes.
  *
  * <p>A corrupt record contributes nothing. If one is found in a trusted leaf, its former
- * contribution is unknown, so the leaf is recomputed. The record is then remembered as <em>left
- * out</em>, so that finding it again or replacing it does not invalidate the leaf.
+ * contribution is unknown, so the leaf is recomputed. Its key is then remembered, so that finding
+ * the record again or replacing it does not invalidate the leaf.
  */
 final class PartitionTrees {
 
     /**
-     * The most records left out that are remembered. One beyond costs its leaf the trust each time
-     * that it is met.
+     * A corrupt key beyond this limit is not remembered, so it invalidates its leaf each time it is
+     * read.
      */
     static final int MAX_CORRUPT_KEYS = 1_024;
 
-    /** That of the stored records. */
     private static final Comparator<Key> STORAGE_ORDER =
             ((Comparator<Key>) (a, b) -> Long.compareUnsigned(a.hash(), b.hash()))
                     .thenComparing(Comparator.naturalOrder());
@@ -59,7 +59,7 @@ final class PartitionTrees {
         return shape.leafOf(key.hash());
     }
 
-    /** Whether the record of the key has been counted, or would have been if there were one. */
+    /** Whether the key's leaf already includes the key's record, if one exists. */
     private boolean isIncluded(Key key) {
         int leaf = leafOf(key);
         return !untrustedLeaves.get(leaf)
@@ -124,7 +124,7 @@ final class PartitionTrees {
         return untrustedLeaves.get(firstLeaf, lastLeaf + 1).cardinality();
     }
 
-    /** What is to be read next, or null if all of the range is trusted. */
+    /** Returns the next untrusted leaves to scan, or null if the entire range is trusted. */
     @Nullable RehashRange nextUntrustedRange(int firstLeaf, int lastLeaf) {
         int first = untrustedLeaves.nextSetBit(firstLeaf);
         if (first < 0 || first > lastLeaf) {
@@ -143,11 +143,16 @@ final class PartitionTrees {
                 after);
     }
 
-    /** Counts the stretch's next record, null if it is damaged: all before it have been read. */
+    /**
+     * Adds the next record of a scan, after all earlier records of the range.
+     *
+     * @param contribution null if the record is corrupt
+     */
     void addScannedRecord(RehashRange range, Key key, @Nullable TreeContribution contribution) {
         int leaf = leafOf(key);
         if (lastScannedKey != null && STORAGE_ORDER.compare(key, lastScannedKey) <= 0) {
-            throw new IllegalStateException(key + " stands after " + lastScannedKey);
+            throw new IllegalStateException(
+                    key + " was scanned out of order, after " + lastScannedKey);
         }
         untrustedLeaves.clear(range.firstLeaf(), leaf);
         lastScannedKey = key;
@@ -158,7 +163,7 @@ final class PartitionTrees {
         }
     }
 
-    /** The stretch has no more records. */
+    /** Marks the range's leaves as trusted, after all its records were scanned. */
     void finishRange(RehashRange range) {
         untrustedLeaves.clear(range.firstLeaf(), range.lastLeaf() + 1);
         lastScannedKey = null;

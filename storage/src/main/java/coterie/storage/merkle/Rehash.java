@@ -21,23 +21,30 @@ public record Rehash(
         int maxRecords,
         long maxBytes) {
 
-    /** The most records of a step: it stands between two commits, and writes wait for it. */
+    /**
+     * The maximum number of records per step. A step runs between two commits, so writes wait for
+     * it.
+     */
     public static final int MAX_RECORDS = 512;
 
-    /** The bytes after which a step ends, unless it is told an earlier end. */
+    /** The upper limit for {@code maxBytes}. */
     public static final long MAX_BYTES = 1L << 20;
 
     /**
-     * @throws IllegalArgumentException where a number is out of its range
+     * @throws IllegalArgumentException if a limit is out of range
      */
     public Rehash {
         if (maxRecords < 1 || maxRecords > MAX_RECORDS || maxBytes < 1 || maxBytes > MAX_BYTES) {
             throw new IllegalArgumentException(
-                    "a step of " + maxRecords + " records and " + maxBytes + " bytes");
+                    "rehash limits are out of range: "
+                            + maxRecords
+                            + " records and "
+                            + maxBytes
+                            + " bytes");
         }
     }
 
-    /** As large a step as there may be through whatever is not trusted in a partition. */
+    /** The largest allowed step over a partition's untrusted leaves. */
     public static Rehash all(PartitionId partition, TreeShape shape) {
         return new Rehash(partition, shape.allLeaves(), false, MAX_RECORDS, MAX_BYTES);
     }

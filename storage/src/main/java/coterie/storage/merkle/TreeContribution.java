@@ -12,7 +12,6 @@ import coterie.storage.version.Siblings;
  */
 public record TreeContribution(int replicaCount, VersionDigest digest) {
 
-    /** What a record of these siblings counts for. */
     public static TreeContribution of(Key key, Siblings siblings, int replicaCount) {
         return new TreeContribution(replicaCount, VersionDigest.of(key, siblings, replicaCount));
     }

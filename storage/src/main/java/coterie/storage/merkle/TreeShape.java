@@ -17,13 +17,13 @@ import coterie.ring.Partitioner;
  */
 public record TreeShape(Partitioner partitioner, int splits) {
 
-    /** The children of an inner node of the base levels. */
+    /** The number of children of an inner node in the base levels. */
     public static final int FAN_OUT = 16;
 
-    /** The children of a leaf that was split. More would leave them wastefully small. */
+    /** The number of children of a leaf that was split. More children would be wastefully small. */
     public static final int SPLIT_FAN_OUT = 4;
 
-    /** The most leaves of a tree without splits. */
+    /** The maximum number of leaves in a tree without splits. */
     public static final int MAX_BASE_LEAVES = 4_096;
 
     /** Enough for a billion records in a partition. */
@@ -31,12 +31,11 @@ public record TreeShape(Partitioner partitioner, int splits) {
 
     static final int SPLIT_BITS = 2;
 
-    /** The most leaves of any tree. */
     public static final int MAX_LEAVES = MAX_BASE_LEAVES << (SPLIT_BITS * MAX_SPLITS);
 
     private static final int LEVEL_BITS = 4;
 
-    /** Up to so many partitions there are 4,096 base leaves in each, above it 256. */
+    /** Up to this partition count, each tree has 4,096 base leaves. Above it, each has 256. */
     private static final int MAX_PARTITIONS_WITH_DEEP_TREES = 256;
 
     private static final int DEEP_BASE_DEPTH = 3;
@@ -51,7 +50,10 @@ public record TreeShape(Partitioner partitioner, int splits) {
         return new TreeShape(partitioner, newSplits);
     }
 
-    /** The smallest shape with at least so many leaves, or else the largest. */
+    /**
+     * The smallest shape with at least {@code minLeaves} leaves, or the largest shape if none has
+     * enough.
+     */
     public TreeShape withMinLeaves(long minLeaves) {
         TreeShape shape = withSplits(0);
         while (shape.leafCount() < minLeaves && shape.splits < MAX_SPLITS) {
@@ -107,18 +109,21 @@ public record TreeShape(Partitioner partitioner, int splits) {
         return width(depth());
     }
 
-    /** Whether there is such a node: what a peer asks for is not to be trusted. */
+    /** Whether this tree has the node. Coordinates from a peer must be validated. */
     public boolean contains(int level, int index) {
         return level >= 0 && level <= depth() && index >= 0 && index < width(level);
     }
 
-    /** The leaf, within its partition, of a key's hash: the bits below those of the partition. */
+    /**
+     * The leaf of a key's hash within its partition, selected by the bits that follow the partition
+     * bits.
+     */
     public int leafOf(long hash) {
         int partitionBits = Integer.numberOfTrailingZeros(partitioner.partitions());
         return (int) ((hash << partitionBits) >>> (Long.SIZE - hashBitsAt(depth())));
     }
 
-    /** The hashes that lie under the leaves, which may be those of a tree of another depth. */
+    /** The hash range of the leaves, which may belong to a tree of another depth. */
     public HashRange range(PartitionId partition, LeafSpan span) {
         TreeShape spanShape = withSplits(span.splits());
         return new HashRange(
@@ -127,19 +132,20 @@ public record TreeShape(Partitioner partitioner, int splits) {
     }
 
     /**
-     * The hashes that lie under a node.
+     * The hash range of a node.
      *
      * @throws IllegalArgumentException if there is no such node
      */
     public HashRange range(PartitionId partition, int level, int index) {
         if (!contains(level, index)) {
-            throw new IllegalArgumentException("no node " + index + " on level " + level);
+            throw new IllegalArgumentException(
+                    "the tree has no node " + index + " on level " + level);
         }
         HashRange partitionRange = partitioner.range(partition);
         int bits = hashBitsAt(level);
         long width = ((partitionRange.last() - partitionRange.first()) >>> bits) + 1;
-        // A width of 2⁶⁴, that of the one partition's root, is 0 here, and all sums wrap as they
-        // should.
+        // With a single partition, the root's width of 2⁶⁴ overflows to 0, and the sums below still
+        // wrap to the right result.
         long first = partitionRange.first() + index * width;
         return new HashRange(first, first + (width - 1));
     }

@@ -8,15 +8,15 @@ import java.util.List;
  *
  * @param leafCount the number of leaves per tree
  * @param untrustedLeaves the leaves that must be recomputed
- * @param digests the leaves that are not {@link VersionDigest#NONE}, sorted by copies and then by
- *     leaf
+ * @param digests the leaves that are not {@link VersionDigest#NONE}, sorted by replica count and
+ *     then by leaf
  */
 public record TreeSnapshot(int leafCount, BitSet untrustedLeaves, List<LeafDigest> digests) {
 
     /**
      * The digest of one leaf.
      *
-     * @param replicaCount the number of copies, which selects the tree
+     * @param replicaCount the records' replica count, which selects the tree
      * @param leaf the leaf's number
      * @param digest the sum of its records' digests
      */

@@ -6,11 +6,11 @@ import java.util.Locale;
 
 /**
  * A 128-bit digest of the version of a key that a replica stores. Two digests are equal exactly if
- * the key, the causal context, the siblings' dots and tombstone flags, and the number of copies are
- * equal, except with probability 2⁻¹²⁸.
+ * the key, the causal context, the siblings' dots, tombstone flags and revisions, and the replica
+ * count are equal, except with probability 2⁻¹²⁸.
  *
  * <p>Values are not hashed, so the cost is independent of their size. A dot is never reissued, so
- * equal dots imply equal values.
+ * it identifies a value together with its revision.
  *
  * <p>Digests form a group under {@link #plus}, which adds each half modulo 2⁶⁴. The digest of a set
  * of records is the sum of their digests in any order, and {@link #minus} removes a record.
@@ -27,30 +27,27 @@ import java.util.Locale;
  */
 public record VersionDigest(long high, long low) {
 
-    /** Of no record at all: the sum of nothing. */
+    /** The digest of an empty set of records. */
     public static final VersionDigest NONE = new VersionDigest(0, 0);
 
     /**
-     * Of one key's version. Part of the disk format and of what nodes say to each other; it never
-     * changes.
+     * The digest of one key's version. The algorithm must never change, because digests are stored
+     * on disk and sent between nodes.
      *
-     * @param replicaCount the largest N that a write of the key asked for
+     * @param replicaCount the largest N that any write of the key requested
      */
     public static VersionDigest of(Key key, Siblings siblings, int replicaCount) {
         return Murmur3.digest(key, siblings, replicaCount);
     }
 
-    /** The sum of both. */
     public VersionDigest plus(VersionDigest other) {
         return new VersionDigest(high + other.high, low + other.low);
     }
 
-    /** What is left when the other is taken out. */
     public VersionDigest minus(VersionDigest other) {
         return new VersionDigest(high - other.high, low - other.low);
     }
 
-    /** Whether it is that of no record. */
     public boolean isNone() {
         return high == 0 && low == 0;
     }

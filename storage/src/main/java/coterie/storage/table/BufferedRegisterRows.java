@@ -25,10 +25,11 @@ public final class BufferedRegisterRows implements RegisterRows {
     private final Function<Key, @Nullable ChangeIndex> changeIndexForKey;
 
     /**
-     * @param rows as they are with all changes that were made before
-     * @param changes where changes go, and at once show in the rows; not asked for without need,
-     *     since what is not changed needs no sync
-     * @param changeIndexForKey the change index, or null if the key's bucket has none
+     * @param rows the current rows, including all earlier changes
+     * @param changes supplies the change buffer, whose contents are immediately visible in {@code
+     *     rows}. It is called only when something changes, because an update without changes needs
+     *     no sync
+     * @param changeIndexForKey returns the change index for a key, or null if its bucket has none
      */
     public BufferedRegisterRows(
             Partitioner partitioner,
@@ -122,7 +123,7 @@ public final class BufferedRegisterRows implements RegisterRows {
 
     private void requireInPartition(Key key) {
         if (!partitioner.of(key).equals(partition)) {
-            throw new IllegalArgumentException(key + " is not of " + partition);
+            throw new IllegalArgumentException(key + " does not belong to partition " + partition);
         }
     }
 }

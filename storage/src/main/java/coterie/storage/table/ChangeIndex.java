@@ -24,9 +24,15 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Maintains {@link ShardTable#CHANGES} during one turn of the shard's writer. */
+/**
+ * Maintains the index behind change feeds, {@link ShardTable#CHANGES}, during one iteration of the
+ * shard's writer.
+ */
 public final class ChangeIndex {
-    /** A consumer whose position is from an earlier run reads this shard from the start. */
+    /**
+     * The number of process runs that are remembered. A consumer whose position is from an older
+     * run reads this shard from the start.
+     */
     static final int MAX_RUNS = 64;
 
     private static final long MAX_STEP_BYTES = 4L << 20;
@@ -41,8 +47,8 @@ public final class ChangeIndex {
     private boolean isRunRecorded;
 
     /**
-     * @param rows including all earlier changes
-     * @param runId the random number of this start of the shard
+     * @param rows the current rows, including all earlier changes
+     * @param runId the random id that the shard chose at start-up
      */
     public ChangeIndex(
             Rows rows,
@@ -58,7 +64,7 @@ public final class ChangeIndex {
         this.runId = runId;
     }
 
-    /** Moves the key's row to the end, if its bucket has a feed. */
+    /** Moves the key's row to the end of the change index, if its bucket has a feed. */
     public void moveToEnd(Key key, boolean isStrong, Stamp stamp) {
         if (hasFeedByBucket.computeIfAbsent(key.bucket(), this::loadHasFeed)) {
             append(key, isStrong, stamp);
@@ -111,7 +117,10 @@ public final class ChangeIndex {
         changes.get().put(ShardTable.CHANGES, key, RegisterRowCodec.encode(value.toBytes()));
     }
 
-    /** Checked in each turn, because the commit that first noted the run may have failed. */
+    /**
+     * Records the first position of this run. Every writer iteration checks again, because the
+     * commit that first recorded the run may have failed.
+     */
     private void recordProcessRun(long position) {
         if (isRunRecorded) {
             return;
@@ -128,7 +137,10 @@ public final class ChangeIndex {
         }
     }
 
-    /** Returns whether no further step is needed. */
+    /**
+     * Runs one step of building or removing a bucket's index, and returns whether the work is
+     * complete.
+     */
     public boolean apply(ChangeIndexStep step) {
         hasFeedByBucket.remove(step.bucket());
         if (step.feedId() == 0) {
@@ -189,7 +201,7 @@ public final class ChangeIndex {
         return indexState;
     }
 
-    /** Returns the bytes read. A corrupt key gets its row when it is repaired. */
+    /** Returns the number of bytes read. A corrupt key is indexed when it is repaired. */
     private long indexKey(ChangeIndexStep step, byte[] listingKey, boolean isStrong) {
         try {
             Key key = KeyCodec.decodeListingKey(ByteBuffer.wrap(listingKey));
@@ -210,8 +222,9 @@ public final class ChangeIndex {
     }
 
     /**
-     * The rows by key go first. One that outlived its row by position would claim that a consumer
-     * has passed a row that it never saw.
+     * Removes a batch of a bucket's index rows, and returns whether the index is gone. BY_KEY rows
+     * are removed first: a BY_KEY row without its BY_POSITION row would imply that a consumer has
+     * received a change that it never saw.
      */
     private boolean clear(String bucket) {
         for (int kind : List.of(ChangeIndexRows.BY_KEY, ChangeIndexRows.BY_POSITION)) {

@@ -37,9 +37,9 @@ public final class ChangeIndexRows {
     /**
      * The state of a bucket's index.
      *
-     * @param feedId 0 while the index is being removed
-     * @param listingIndex the next listing to index: that of a partition's records if even, else
-     *     its cells
+     * @param feedId the feed's id, or 0 while the index is being removed
+     * @param listingIndex the next key listing to index: 2p for the ordinary keys of partition p,
+     *     and 2p + 1 for its strong keys
      * @param after the last key of that listing that was indexed, or empty
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -49,7 +49,7 @@ public final class ChangeIndexRows {
         }
     }
 
-    /** A key's position and stamp. */
+    /** The position and version stamp of a key's latest change. */
     record KeyIndexEntry(long position, Stamp stamp) {}
 
     private interface Decoder<T> {
@@ -103,7 +103,7 @@ public final class ChangeIndexRows {
                 in -> new KeyIndexEntry(in.u64(), ChangeCodec.decodeStamp(in)));
     }
 
-    /** The first position of each remembered run, oldest first. */
+    /** The first position of each remembered process run, oldest first. */
     List<ChangePosition> processRunStarts() {
         List<ChangePosition> runs =
                 decode(
@@ -141,7 +141,7 @@ public final class ChangeIndexRows {
         return buckets;
     }
 
-    /** The greatest position of any row, by a walk over all of them. */
+    /** Scans all rows for the greatest position. */
     long greatestPosition() {
         long[] greatest = {0};
         rows.walk(
@@ -159,7 +159,10 @@ public final class ChangeIndexRows {
         return key.remaining() < Long.BYTES ? 0 : key.getLong(key.limit() - Long.BYTES);
     }
 
-    /** The part of a position that is valid on this disk: none beyond the end of its run. */
+    /**
+     * Returns a position's number, capped at the last position that this disk has from the same
+     * process run, or 0 if that run is unknown.
+     */
     private static long clampToProcessRun(ChangePosition position, List<ChangePosition> runs) {
         for (int i = 0; i < runs.size(); i++) {
             if (runs.get(i).runId() == position.runId()) {
@@ -172,7 +175,8 @@ public final class ChangeIndexRows {
     }
 
     /**
-     * Reads a page without its contexts. No commit may become visible meanwhile.
+     * Reads a page of changes, leaving their causal contexts empty. Returns null if the bucket has
+     * no index with the scan's feed id. No commit may become visible during the call.
      *
      * @param sequence the shard's synced sequence number, read before the rows
      */
@@ -227,7 +231,11 @@ public final class ChangeIndexRows {
                 position, Key.of(bucket, in.bytes(in.remaining())), stamp, CausalContext.EMPTY);
     }
 
-    /** The runs are read last: a run's first commit makes them visible before its other rows. */
+    /**
+     * Returns the stamp of each key whose latest change is at or before the scan's position, and
+     * {@link Stamp#NONE} for the other keys. The list of runs is read last, because a run's first
+     * commit makes that list visible before its other rows.
+     */
     public List<Stamp> stamps(StampScan scan) {
         List<@Nullable KeyIndexEntry> keyEntries = new ArrayList<>();
         scan.keys().forEach(key -> keyEntries.add(keyEntry(byKey(key, scan.forRegisters()))));

@@ -17,7 +17,7 @@ public final class ExpiryRows {
 
     private ExpiryRows() {}
 
-    /** The prefix of all rows of cells, or of records. */
+    /** The prefix of all rows for strong keys, or for ordinary keys. */
     public static byte[] prefix(boolean isStrong) {
         return new byte[] {(byte) (isStrong ? 1 : 0)};
     }
@@ -30,7 +30,10 @@ public final class ExpiryRows {
                 .array();
     }
 
-    /** Whether the row is due by this time. A truncated one is, so that decoding reports it. */
+    /**
+     * Whether the row's expiry time is at or before {@code untilMillis}. A truncated row counts as
+     * due, so that decoding reports the corruption.
+     */
     public static boolean isDue(byte[] row, long untilMillis) {
         return row.length < HEADER_BYTES || ByteBuffer.wrap(row).getLong(1) <= untilMillis;
     }

@@ -9,27 +9,29 @@ import coterie.storage.codec.RegisterRowCodec;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Reads and decodes cells from table rows. */
+/** Reads and decodes rows of the register table, which stores the state of strong keys. */
 public final class RegisterRowReader {
 
     private RegisterRowReader() {}
 
-    /** Where a partition's own cell stands. */
     public static byte[] partitionRowKey(PartitionId partition) {
         return RowKeys.partition(partition);
     }
 
-    /** A partition's own cell. */
+    /** Reads the row that holds state of the partition itself, rather than of one key. */
     public static RegisterRow partitionRow(Rows rows, PartitionId partition) {
         return decode(rows, rows.get(ShardTable.REGISTERS, RowKeys.partition(partition)));
     }
 
-    /** The cell under a key. */
+    /** Reads the register row of a key. */
     public static RegisterRow get(Rows rows, PartitionId partition, Key key) {
         return decode(rows, rows.get(ShardTable.REGISTERS, KeyCodec.recordKey(partition, key)));
     }
 
-    /** The cell in a row, or in none. */
+    /**
+     * Decodes a stored row, where null means that it is missing. Corruption is reported to {@code
+     * rows}.
+     */
     public static RegisterRow decode(Rows rows, @Nullable ByteBuffer row) {
         if (row == null) {
             return RegisterRow.Missing.MISSING;

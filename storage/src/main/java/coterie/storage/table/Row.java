@@ -8,15 +8,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param value the row's bytes, which must not be modified, or null if the row is removed
  */
-@SuppressWarnings("ArrayRecordComponent") // compared by nobody
+@SuppressWarnings("ArrayRecordComponent") // never compared
 public record Row(byte @Nullable [] value) {
 
     public static final Row REMOVED = new Row(null);
 
-    /** One whose key says all. */
+    /** A row without a value, for indexes that need only the key. */
     public static final Row EMPTY = new Row(new byte[0]);
 
-    /** One with a copy of what remains of a buffer; a removed one for null. */
+    /** Copies the buffer's remaining bytes, or returns {@link #REMOVED} for null. */
     public static Row copyOf(@Nullable ByteBuffer value) {
         if (value == null) {
             return REMOVED;
@@ -26,7 +26,7 @@ public record Row(byte @Nullable [] value) {
         return new Row(bytes);
     }
 
-    /** Its bytes to be read, or null where it is removed. */
+    /** Wraps the value for reading, or returns null if the row is removed. */
     public @Nullable ByteBuffer buffer() {
         return value == null ? null : ByteBuffer.wrap(value);
     }

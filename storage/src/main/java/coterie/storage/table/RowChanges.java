@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
 /** The uncommitted row changes, which shadow the committed rows. */
 public final class RowChanges {
 
-    /** The change in the number and size of a target's hints. */
+    /** The change in the number and size of the hints for one target node. */
     record HintDelta(long hints, long bytes, boolean anyRemoved) {
         static final HintDelta NONE = new HintDelta(0, 0, false);
     }
 
-    /** What a row weighs besides key and value. */
+    /** A row's estimated memory use in addition to its key and value. */
     private static final long OVERHEAD_BYTES = 128;
 
     private final Map<ShardTable, NavigableMap<byte[], Row>> rows = new EnumMap<>(ShardTable.class);
@@ -32,10 +32,10 @@ public final class RowChanges {
     private long bytes;
 
     /**
-     * None yet.
+     * Creates an empty set of changes.
      *
-     * @param mapFactory makes one in the unsigned order of its keys; one that bears readers, where
-     *     others than the writer look at the rows
+     * @param mapFactory creates a map sorted by unsigned key bytes, which must be a concurrent map
+     *     if threads other than the writer read the rows
      */
     public RowChanges(Supplier<NavigableMap<byte[], Row>> mapFactory) {
         for (ShardTable table : ShardTable.SIDE_TABLES) {
@@ -43,16 +43,16 @@ public final class RowChanges {
         }
     }
 
-    /** The row that lies over the committed one, or null if that is in force. */
+    /** The uncommitted row, or null if the committed row is unchanged. */
     public @Nullable Row get(ShardTable table, byte[] key) {
         return rows(table).get(key);
     }
 
-    /** What lies over the committed rows of a table, to be read. */
+    /** The uncommitted rows of a table. Callers must not modify the map. */
     public NavigableMap<byte[], Row> rows(ShardTable table) {
         NavigableMap<byte[], Row> map = rows.get(table);
         if (map == null) {
-            throw new IllegalStateException("no table " + table);
+            throw new IllegalStateException("not a side table: " + table);
         }
         return map;
     }
@@ -91,7 +91,7 @@ public final class RowChanges {
         return hintDeltas.getOrDefault(target, HintDelta.NONE);
     }
 
-    /** Those among whose hints there are changes. From any thread. */
+    /** The nodes whose hints have changed. Callable from any thread. */
     public SortedSet<NodeId> hintTargets() {
         return hintTargets;
     }
@@ -105,9 +105,7 @@ public final class RowChanges {
     }
 
     /**
-     * Whether the shard counts as started empty once this is committed.
-     *
-     * @param currentValue whether it does until then
+     * Whether the shard is marked as possibly having lost data once these changes are committed.
      */
     public boolean mayHaveLostData(boolean currentValue) {
         return mayHaveLostData == null ? currentValue : mayHaveLostData;
@@ -117,12 +115,12 @@ public final class RowChanges {
         durabilityCallbacks.add(task);
     }
 
-    /** Whom to tell once this is durable. */
+    /** The tasks to run once these changes are durable. */
     public List<Runnable> durabilityCallbacks() {
         return durabilityCallbacks;
     }
 
-    /** About what they take. */
+    /** The approximate memory use of the changed rows. */
     public long bytes() {
         return bytes;
     }

@@ -8,16 +8,16 @@ import org.jspecify.annotations.Nullable;
 /** A point-in-time view of table rows. Returned buffers are valid only until the next call. */
 public interface Rows {
 
-    /** The value under a key, or null. */
+    /** The value of a key, or null if there is no such row. */
     @Nullable ByteBuffer get(ShardTable table, byte[] key);
 
-    /** Shows the rows from a key on, in the order of their keys, until the visitor has enough. */
+    /** Visits the rows in key order, starting at {@code from}, until the visitor returns false. */
     void walk(ShardTable table, byte[] from, Visitor visitor);
 
     /**
-     * Shows the rows whose keys begin with a prefix.
+     * Visits the rows whose keys begin with a prefix.
      *
-     * @param after only those behind this key, or null for all
+     * @param after the exclusive start key, or null to visit all
      */
     default void walk(ShardTable table, byte[] prefix, byte @Nullable [] after, Visitor visitor) {
         boolean resumes = after != null && Arrays.compareUnsigned(after, prefix) >= 0;
@@ -44,7 +44,7 @@ public interface Rows {
     /** Receives the rows of a scan. */
     @FunctionalInterface
     interface Visitor {
-        /** Looks at one row, and says whether to go on. */
+        /** Returns whether to continue the scan. */
         boolean visit(ByteBuffer key, ByteBuffer value);
     }
 }

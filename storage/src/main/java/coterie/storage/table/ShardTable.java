@@ -5,36 +5,47 @@ import java.util.List;
 
 /** The tables in which a shard stores its data. */
 public enum ShardTable {
-    /** By (partition, key hash, bucket, key), what this node holds as a replica. */
+    /**
+     * The records that this node stores as a replica, keyed by (partition, key hash, bucket, key).
+     */
     RECORDS(0, "records"),
-    /** The keys of the records by (partition, bucket, key), for listings. */
+    /** An index of the records for listings, keyed by (partition, bucket, key). */
     LISTING(1, "listing"),
-    /** By (target, key hash, bucket, key), the hint. */
+    /** Hints for other nodes, keyed by (target, key hash, bucket, key). */
     HINTS(2, "hints"),
-    /** By (target, order number), where the hint stands, since when, and what it weighs. */
+    /** Each hint's key, creation time and size, keyed by (target, order number). */
     HINT_ORDER(3, "hint-order"),
     /**
-     * By record key, what of the record is to be forgotten one day, and which commit stored that.
+     * The records with tombstones to purge or context entries to prune, and the commit that indexed
+     * each, keyed by record key.
      */
     TOMBSTONES(4, "tombstones"),
-    /** By what is owed, which commit noted it last. */
+    /** Pending repairs, each mapped to the last commit that recorded it. */
     PENDING_REPAIRS(5, "owed"),
-    /** What the shard knows of itself, in a single row. */
+    /** The shard's own state, such as its incarnation and commit number. */
     SHARD(6, "shard"),
-    /** By partition, the Merkle trees at the last checkpoint or clean shutdown. */
+    /** The Merkle trees at the last checkpoint or clean shutdown, keyed by partition. */
     TREES(7, "trees"),
-    /** By partition that partition's own cell, and by record key the cell under the key. */
+    /**
+     * The registers of strong keys, keyed by record key, and one row of state for each partition.
+     */
     REGISTERS(8, "cells"),
-    /** The keys of listed cells by (partition, bucket, key). */
+    /** An index of strong keys for listings, keyed by (partition, bucket, key). */
     REGISTER_LISTING(9, "cell-listing"),
-    /** The records and cells that have a value to free, by (kind, expiry time, record key). */
+    /**
+     * The records and registers that have an expiring value, keyed by (kind, expiry time, record
+     * key).
+     */
     EXPIRIES(10, "expiries"),
     /** The keys of buckets with a feed, in the order of their last change. */
     CHANGES(11, "changes"),
-    /** By record key, the totals of a map that this replica has listed for folding. */
+    /**
+     * The partial totals of a map's counters that this replica considers safe to fold (sum into
+     * one), keyed by record key.
+     */
     FOLDS(12, "folds");
 
-    /** Those that hold what a shard keeps beside its records. */
+    /** The tables that a shard maintains in addition to its records. */
     public static final List<ShardTable> SIDE_TABLES =
             List.of(
                     HINTS,
@@ -55,25 +66,25 @@ public enum ShardTable {
         this.tableName = tableName;
     }
 
-    /** Its number in a log. */
+    /** Identifies the table in the commit log. */
     public int number() {
         return number;
     }
 
     /**
-     * The one of which a log may have rows under a number.
+     * Returns the table that a number in the commit log refers to.
      *
-     * @throws MalformedException if there is none
+     * @throws MalformedException if the number is unknown, or its table is never logged
      */
     public static ShardTable fromLogNumber(int number) throws MalformedException {
         ShardTable[] tables = values();
         if (number >= tables.length || tables[number] == SHARD || tables[number] == TREES) {
-            throw new MalformedException("a row of the unknown table " + number);
+            throw new MalformedException("log row refers to unknown table " + number);
         }
         return tables[number];
     }
 
-    /** Its name on disk. */
+    /** The table's name in LMDB. */
     public String tableName() {
         return tableName;
     }

@@ -30,7 +30,6 @@ public final class SideTableReader {
 
     private SideTableReader() {}
 
-    /** The hint in a slot. */
     public static HintLookup hint(Rows rows, Slot.Hint slot) {
         return decodeHint(rows.get(ShardTable.HINTS, RowKeys.hint(slot)), rows);
     }
@@ -47,23 +46,23 @@ public final class SideTableReader {
         }
     }
 
-    /** In the place of the key that a row cannot tell, and of which no hint bears its number. */
+    /** The placeholder key for a corrupt order-index row that matches no hint. */
     private static final Key UNKNOWN_KEY = Key.of("unknown", MIN_KEY);
 
     /** A callback for hints that could not be read. */
     @FunctionalInterface
     public interface UnreadableHintListener {
         /**
-         * The hint under this order number is damaged, or the number's row is, or it has outlived
-         * its hint.
+         * Called if the hint with this order number is corrupt, or its order-index row is corrupt
+         * or refers to a hint that no longer exists.
          */
         void onUnreadable(Slot.Hint slot, long order);
     }
 
     /**
-     * Looks through all hints of a target for those under some numbers whose rows cannot be read. A
-     * number that no hint bears may be that of one which is damaged itself. Costly, and done once
-     * for a damage of the disk.
+     * Scans all hints of a target for the order numbers whose index rows are unreadable. A number
+     * that matches no readable hint may belong to a corrupt hint. The scan is expensive, but runs
+     * only once per corruption.
      */
     public static void findHintsByOrder(
             Rows rows, NodeId target, SortedSet<Long> orders, UnreadableHintListener listener) {
@@ -96,8 +95,8 @@ public final class SideTableReader {
     }
 
     /**
-     * The greatest number that any row bears: of a hint's order, a change or a commit. For a shard
-     * whose own count is lost, which must not give one of them again.
+     * The greatest hint order number, change position or commit number in any row. A shard that has
+     * lost its counters needs this to avoid reusing a number.
      */
     public static long maxStoredSequenceNumber(Rows rows) {
         long[] greatest = {new ChangeIndexRows(rows).greatestPosition()};
@@ -121,7 +120,10 @@ public final class SideTableReader {
         return greatest[0];
     }
 
-    /** Rows of records that go whole end after the time, as all did in format 2's first version. */
+    /**
+     * Decodes a row of the tombstone index. The context after the timestamp is absent if the whole
+     * record is to be purged, and in all rows from the first version of format 2.
+     */
     public static TombstoneScan.Entry decodeTombstoneEntry(Key key, ByteBuffer value)
             throws MalformedException {
         Input in = new Input(value);
@@ -133,10 +135,10 @@ public final class SideTableReader {
     }
 
     /**
-     * An own record together with the hints under its key.
+     * Merges this node's record with the hints that it stores for the same key.
      *
-     * @param targets those that may have hints
-     * @return unverified, where a hint is damaged
+     * @param targets the nodes for which there may be hints
+     * @return the merged record, marked as unverified if a hint is corrupt
      * @throws DivergedException if a hint contradicts the record
      */
     public static RecordLookup withHints(
@@ -168,7 +170,7 @@ public final class SideTableReader {
                         record.verified()));
     }
 
-    /** The same, but no longer all that this node was ever told. */
+    /** Marks a result as possibly lacking writes that this node has received. */
     public static RecordLookup asUnverified(RecordLookup current) {
         return switch (current) {
             case RecordLookup.Found(StoredRecord record) ->

@@ -34,7 +34,6 @@ public record SideTableSummary(
         Map<NodeId, byte[]> oldestHintKeys,
         boolean hasExpiries) {
 
-    /** Of empty tables. */
     public static final SideTableSummary EMPTY =
             new SideTableSummary(
                     Collections.unmodifiableSortedMap(new TreeMap<>()),
@@ -42,7 +41,7 @@ public record SideTableSummary(
                     Map.of(),
                     false);
 
-    /** Sums up the tables, once, when the shard is opened: a walk over the order of hints. */
+    /** Builds the summary when the shard is opened, which scans the entire hint order index. */
     public static SideTableSummary load(Rows rows) {
         SortedMap<NodeId, HintBacklog> hints = new TreeMap<>();
         SortedMap<PendingRepair, Long> pendingRepairs = new TreeMap<>();
@@ -84,8 +83,8 @@ public record SideTableSummary(
     }
 
     /**
-     * A row that cannot be read counts as a hint, the oldest there is, so that somebody looks for
-     * it and finds it out.
+     * An unreadable row counts as the oldest possible hint, so that a hint scan reaches it and
+     * handles the corruption.
      */
     private static void countHint(
             SortedMap<NodeId, HintBacklog> hints, NodeId target, ByteBuffer value, Rows rows) {
@@ -105,10 +104,10 @@ public record SideTableSummary(
     }
 
     /**
-     * The same after a commit.
+     * Returns the summary updated for a commit.
      *
-     * @param changes what was committed
-     * @param rows as they are now
+     * @param changes the committed changes
+     * @param rows the rows after the commit
      */
     public SideTableSummary afterCommit(RowChanges changes, Rows rows) {
         SortedMap<NodeId, HintBacklog> newHints = hints;
@@ -170,7 +169,8 @@ public record SideTableSummary(
     }
 
     /**
-     * A new hint has a higher number than all before it, so none comes to stand before the head.
+     * The search can start at the previously oldest hint, because a new hint always has a higher
+     * order number.
      */
     private static long findOldestHintMillis(
             NodeId target, Map<NodeId, byte[]> oldestHintKeys, Rows rows) {
@@ -200,12 +200,11 @@ public record SideTableSummary(
         return count == null ? 0 : count.bytes();
     }
 
-    /** How many hints there are in all. */
     public long hintCount() {
         return hints.values().stream().mapToLong(HintBacklog::hints).sum();
     }
 
-    /** What all hints weigh. */
+    /** The total size of all hints. */
     public long hintBytes() {
         return hints.values().stream().mapToLong(HintBacklog::bytes).sum();
     }

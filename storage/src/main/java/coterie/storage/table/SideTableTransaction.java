@@ -27,12 +27,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies one transaction's changes to the side tables, on top of their committed rows. Only the
- * shard's writer uses it.
+ * Applies one transaction's changes to the side tables (hints, pending repairs and indexes), on top
+ * of their committed rows. Only the shard's writer uses it.
  *
- * <p>The hints for each target have a size limit. Beyond it, a hint that may count towards W is
- * rejected, so that it does not count. Any other hint is dropped, and the same transaction records
- * a pending repair with its target, so a hint is never lost silently.
+ * <p>The hints for each target node have a size limit. Beyond it, a hint that may count towards the
+ * write quorum is rejected. Any other hint is dropped, and the same transaction records a pending
+ * repair with its target, so a hint is never lost silently.
  */
 public final class SideTableTransaction {
 
@@ -42,8 +42,8 @@ public final class SideTableTransaction {
      * @param nowMillis this node's wall clock
      * @param commit the number of the commit that will contain the transaction
      * @param hintBytesPerTarget the maximum size of the hints for one target
-     * @param maxPrunableEntries the maximum number of idle entries that a context keeps
-     *     permanently; see {@link Purge}
+     * @param maxPrunableEntries how many prunable entries (whose actors wrote no current value) a
+     *     causal context may keep permanently; see {@link Purge}
      */
     public record CommitParameters(
             Partitioner partitioner,
@@ -59,10 +59,8 @@ public final class SideTableTransaction {
     private final CommitParameters parameters;
 
     /**
-     * One over committed rows.
-     *
-     * @param summary the committed rows summed up
-     * @param changes what was changed since, by which this transaction's own are collected
+     * @param summary summarizes the committed rows
+     * @param changes the uncommitted changes, to which this transaction adds
      */
     public SideTableTransaction(
             Rows rows, SideTableSummary summary, RowChanges changes, CommitParameters parameters) {
@@ -73,11 +71,11 @@ public final class SideTableTransaction {
     }
 
     /**
-     * Decides on a hint. Each hint of a commit is measured by itself: a commit of several for one
-     * target may pass its bound.
+     * Plans an update of a hint. Each hint is checked against the size limit separately, so a
+     * commit with several hints for one target may exceed the limit.
      *
-     * @return null if there is no room for it within the target's bound
-     * @throws coterie.storage.version.DivergedException if it contradicts what is held
+     * @return null if the hint is rejected because it exceeds the target's limit
+     * @throws coterie.storage.version.DivergedException if the update contradicts the stored hint
      */
     public @Nullable StagedChange stageHintUpdate(Slot.Hint slot, Update update) {
         HintLookup existing = hint(slot);
@@ -198,8 +196,9 @@ public final class SideTableTransaction {
     }
 
     /**
-     * A damaged hint does not tell its order number, so whoever overwrote one left its row here. A
-     * damaged row is written again where its hint is sound.
+     * Removes a corrupt hint or a stale order row. Overwriting a corrupt hint leaves its order row
+     * behind, because its order number is unreadable. If only the order row is corrupt, it is
+     * rewritten from the hint.
      */
     private void discardCorrupt(Slot.Hint slot, HintLookup existing, long order) {
         boolean orderMatchesHint =
@@ -229,9 +228,7 @@ public final class SideTableTransaction {
         }
     }
 
-    /**
-     * A row that cannot be read was counted as a hint of no weight, see {@link SideTableSummary}.
-     */
+    /** An unreadable row was counted as a hint of size 0; see {@link SideTableSummary}. */
     private void removeOrderRow(NodeId target, long order) {
         byte[] key = RowKeys.hintOrder(target, order);
         ByteBuffer row = get(ShardTable.HINT_ORDER, key);
@@ -271,7 +268,7 @@ public final class SideTableTransaction {
                 RowKeys.encodeLong(parameters.commit()));
     }
 
-    /** Changes what is owed. The task is for whoever commits it, to be run after that. */
+    /** Updates the pending repairs. {@code onDurable} runs after the change is committed. */
     public void apply(PendingRepairChange change, Runnable onDurable) {
         switch (change) {
             case PendingRepairChange.MarkPending(PendingRepair pendingRepair) ->
@@ -297,9 +294,9 @@ public final class SideTableTransaction {
     }
 
     /**
-     * Lists an own record of which something is to be forgotten one day. One whose context has
-     * grown long stays listed as it was while anything of that is left, for a key that is written
-     * all the time would never be old enough.
+     * Indexes a local record that has tombstones to purge or context entries to prune. An existing
+     * index row is kept while any of its context entries is still prunable, because a frequently
+     * written key would otherwise never become old enough to prune.
      */
     public void indexForPurge(Key key, byte[] recordKey, StoredRecord record) {
         boolean isOnlyTombstones = Purge.hasOnlyTombstones(record);
@@ -331,7 +328,10 @@ public final class SideTableTransaction {
         }
     }
 
-    /** Keeps a row for a map exactly while it has too many totals. A new row lists none yet. */
+    /**
+     * Keeps an index row for a map exactly while the map has too many counter totals. A new row
+     * lists no totals yet.
+     */
     public void updateFoldIndex(byte[] recordKey, @Nullable StoredRecord record) {
         boolean hasRow = get(ShardTable.FOLDS, recordKey) != null;
         if (record == null || !CounterFolding.isDue(record.siblings(), record.replicaCount())) {
@@ -343,7 +343,7 @@ public final class SideTableTransaction {
         }
     }
 
-    /** Lists the totals of a map again, as of this commit. */
+    /** Lists the map's foldable totals again, as of this commit. */
     public void refreshFoldCandidates(byte[] recordKey, StoredRecord record, long clusterMillis) {
         if (CounterFolding.isDue(record.siblings(), record.replicaCount())) {
             putFoldCandidates(
@@ -364,7 +364,7 @@ public final class SideTableTransaction {
         changes.put(ShardTable.FOLDS, recordKey, out.toBytes());
     }
 
-    /** The record is gone, or nothing of it is to be forgotten. */
+    /** Called when the record was removed, or has nothing left to purge or prune. */
     public void removeFromPurgeIndex(byte[] recordKey) {
         changes.remove(ShardTable.TOMBSTONES, recordKey);
     }

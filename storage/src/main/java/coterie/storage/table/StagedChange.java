@@ -10,7 +10,7 @@ import coterie.storage.Change;
  */
 public record StagedChange(Change change, Runnable action) {
 
-    /** Leaves all as it is. */
+    /** Reports the given result without modifying any row. */
     public static StagedChange noOp(Change change) {
         return new StagedChange(change, () -> {});
     }

@@ -1,6 +1,6 @@
 /**
  * The side tables that a shard stores in addition to its records: hints for other nodes, pending
- * repairs, the index of tombstone records, and cells.
+ * repairs, the index of tombstone records, and the registers of strong keys.
  *
  * <p>Start with {@link coterie.storage.table.ShardTable}, {@link
  * coterie.storage.table.SideTableTransaction}, {@link coterie.storage.table.SideTableSummary} and

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SimulatedDisk {
 
-    @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     private record UndoEntry(ShardTable table, byte[] key, byte @Nullable [] row) {}
 
     private record RowId(ShardTable table, ByteBuffer key) {}
@@ -56,8 +56,8 @@ public final class SimulatedDisk {
             new TreeMap<>(Arrays::compareUnsigned);
 
     /**
-     * Rows last logged with bytes that they had before, which do not show whether the log has
-     * drained.
+     * Rows whose last log entry repeated an earlier value. Comparing bytes cannot show whether that
+     * entry was flushed.
      */
     private final Set<RowId> rowsWithRepeatedValue = new HashSet<>();
 
@@ -81,7 +81,10 @@ public final class SimulatedDisk {
         return rowsByTable;
     }
 
-    /** What it holds now, as a copy of the directory would; it is as sound as any disk. */
+    /**
+     * Copies the stored data, as copying a directory would. Injected space and I/O faults are not
+     * copied.
+     */
     public SimulatedDisk copy() {
         SimulatedDisk copy = new SimulatedDisk();
         tables.forEach((table, rows) -> copy.table(table).putAll(rows));
@@ -97,41 +100,44 @@ public final class SimulatedDisk {
         return copy;
     }
 
-    /** Leaves no room on it but the reserve, or not even that. */
+    /** Uses up all free space, and optionally the reserve too. */
     public void fill(boolean includingReserve) {
         space.fill(includingReserve);
     }
 
-    /** Ends all that troubles it. */
+    /** Frees the disk space, and stops failing log writes. */
     public void clearFaults() {
         space.clearFaults();
         log.failWrites(0, false, () -> {});
     }
 
     /**
-     * Lets the next sync of the log fail.
+     * Makes the next sync of the log fail.
      *
-     * @param reachesDisk whether what it was to write is there nevertheless, and the next try finds
-     *     nothing amiss; otherwise the next try fails as well, as if the disk were full
-     * @param onFailure run when it does
+     * @param reachesDisk if true, the entry is stored despite the error, and the retry succeeds;
+     *     otherwise the retry fails too, as if the disk were full
+     * @param onFailure runs at each failure
      */
     public void failSync(boolean reachesDisk, Runnable onFailure) {
         log.failWrites(reachesDisk ? 1 : 2, reachesDisk, onFailure);
     }
 
-    /** Lets the syncs of so many groups fail, and whoever tries one again. */
+    /** Makes the syncs of this many groups of updates fail, including the retry of each. */
     public void failSyncs(int groups) {
         log.failWrites(2 * groups, false, () -> {});
     }
 
-    /** From now on a record that rots is read as an empty one under its old actor. */
+    /**
+     * Plants a bug: the writer reads a corrupt record as an empty record that still has its old
+     * actor.
+     */
     public void keepActorOfCorruptRecords() {
         keepsActorOfCorruptRecords = true;
     }
 
-    // What a start finds
+    // Expected state after recovery
 
-    /** The rows of a table that a start finds, in order. */
+    /** The rows of a table that recovery must find, in key order. */
     public NavigableMap<byte[], byte[]> recoverableRows(ShardTable table) {
         return Collections.unmodifiableNavigableMap(expectedRows(table));
     }
@@ -140,17 +146,18 @@ public final class SimulatedDisk {
         return Objects.requireNonNull(expectedTables.get(table));
     }
 
-    /** Whether nobody has acknowledged since it was made that it may have forgotten something. */
+    /** Whether the shard is new or may have lost data, and has not acknowledged that yet. */
     public boolean mayHaveLostData() {
         return state == null || state.mayHaveLostData();
     }
 
-    /** Throws if an engine that was opened just now holds anything else. */
+    /** Throws if the tables of a newly opened engine differ from the model. */
     public void checkRecovered() {
         for (ShardTable table : ShardTable.values()) {
             boolean isUnlogged = table == ShardTable.SHARD || table == ShardTable.TREES;
             if (!isUnlogged && !haveSameRows(table(table), expectedRows(table))) {
-                throw new IllegalStateException("a start did not find what was synced: " + table);
+                throw new IllegalStateException(
+                        "recovered rows differ from the synced rows in table " + table);
             }
         }
     }
@@ -168,11 +175,11 @@ public final class SimulatedDisk {
                                 && Arrays.equals(row.getValue(), values.next()));
     }
 
-    // What rots and is lost
+    // Corruption and data loss
 
     /**
-     * Damages a row, unless it is not there, or is read from somewhere else: the log may still have
-     * to go into the tables. Returns whether it has.
+     * Corrupts a row, and returns whether it did. It skips a missing row, an already corrupt
+     * record, and a row that may not be flushed yet.
      */
     public boolean corrupt(ShardTable table, byte[] key) {
         byte[] row = expectedRows(table).get(key);
@@ -191,12 +198,12 @@ public final class SimulatedDisk {
         return true;
     }
 
-    /** Damages the record of a key, see {@link #corrupt(ShardTable, byte[])}. */
+    /** Corrupts the record of a key; see {@link #corrupt(ShardTable, byte[])}. */
     public boolean corrupt(PartitionId partition, Key key) {
         return corrupt(ShardTable.RECORDS, KeyCodec.recordKey(partition, key));
     }
 
-    /** Damages the hint for a node under a key, see {@link #corrupt(ShardTable, byte[])}. */
+    /** Corrupts the hint for a target and key; see {@link #corrupt(ShardTable, byte[])}. */
     public boolean corruptHint(NodeId target, Key key) {
         Output out = new Output(KeyCodec.MAX_HINT_BYTES);
         KeyCodec.encodeHintKey(out, target, key);
@@ -204,13 +211,17 @@ public final class SimulatedDisk {
     }
 
     private boolean isReadFromTable(ShardTable table, byte[] key) {
-        // Between the pieces of a drain the log still holds what the tables have taken.
+        // Between the transactions of a flush, the log still holds rows that are already in the
+        // tables.
         return !table(ShardTable.SHARD).containsKey(Tables.PARTIAL_FLUSH_KEY)
                 && Arrays.equals(expectedRows(table).get(key), table(table).get(key))
                 && !rowsWithRepeatedValue.contains(new RowId(table, ByteBuffer.wrap(key)));
     }
 
-    /** Loses a record, as if it had never been. Returns whether there was one in the tables. */
+    /**
+     * Removes a record without leaving a tombstone. Returns false if it is missing or not flushed
+     * yet.
+     */
     public boolean loseRecord(PartitionId partition, Key key) {
         byte[] recordKey = KeyCodec.recordKey(partition, key);
         Output out = new Output(KeyCodec.MAX_BYTES);
@@ -235,7 +246,7 @@ public final class SimulatedDisk {
         table(ShardTable.TREES).clear();
     }
 
-    // What an engine stands on
+    // Backend for the engine
 
     public Engine.Disk open(StorageSettings settings) {
         return new Engine.Disk(
@@ -281,12 +292,15 @@ public final class SimulatedDisk {
         }
     }
 
-    /** LMDB writes each changed page again, so a full disk may still take small transactions. */
+    /**
+     * Rejects larger transactions. LMDB copies each changed page, so a nearly full disk may accept
+     * only small transactions.
+     */
     public void setMaxTransactionBytes(long maxBytes) {
         maxTransactionBytes = maxBytes;
     }
 
-    /** How many transactions were beyond that limit. */
+    /** How many transactions exceeded {@link #setMaxTransactionBytes}. */
     public int oversizedTransactions() {
         return oversizedTransactions;
     }
@@ -319,7 +333,7 @@ public final class SimulatedDisk {
         }
     }
 
-    /** A transaction is stored: what it says of the shard counts unless the log says more. */
+    /** Adopts the shard state from a committed transaction, unless the log has a newer state. */
     void onCommitted() throws IOException {
         byte[] row = table(ShardTable.SHARD).firstEntry().getValue();
         try {
@@ -340,7 +354,10 @@ public final class SimulatedDisk {
         return endBytes;
     }
 
-    /** An entry is in force until another one is written under its number. */
+    /**
+     * Applies a log entry to the model. An entry with the same number as the previous entry
+     * replaces it.
+     */
     private void onLogged(WrittenEntry entry) throws IOException {
         if (entry.number() == lastEntryNumber) {
             while (!undoLog.isEmpty()) {
@@ -395,7 +412,7 @@ public final class SimulatedDisk {
         }
     }
 
-    /** The process dies while this runs, see {@link SimulatedLog#crashDuring}. */
+    /** Simulates a crash during the task; see {@link SimulatedLog#crashDuring}. */
     void crashDuring(RandomGenerator random, Runnable task) {
         log.crashDuring(random, task);
     }

@@ -15,7 +15,7 @@ public final class SimulatedLog implements SegmentStore {
 
     private static final long SEGMENT_BYTES = 16 * Segment.PAGE_BYTES;
 
-    /** Receives each entry that has reached the disk, whatever outcome its writer was told. */
+    /** Receives each entry that has reached the disk, even if its write reported a failure. */
     interface EntryListener {
         void onEntry(WrittenEntry entry) throws IOException;
     }
@@ -63,14 +63,14 @@ public final class SimulatedLog implements SegmentStore {
         segments.remove(segment);
     }
 
-    /** Lets so many writes fail. */
+    /** Makes the given number of upcoming writes fail. */
     void failWrites(int writes, boolean reachDisk, Runnable failureListener) {
         failingWrites = writes;
         failedWritesReachDisk = reachDisk;
         onFailure = failureListener;
     }
 
-    /** From now on no segment can be synced without a write. */
+    /** Makes all later calls of {@link Segment#sync} fail. Writes are not affected. */
     public void failSyncs() {
         failsSyncs = true;
     }
@@ -81,7 +81,7 @@ public final class SimulatedLog implements SegmentStore {
         }
     }
 
-    /** How much of a write reaches the disk. */
+    /** Returns how many sectors of a write reach the disk. */
     int sectorsWritten(int sectors) {
         RandomGenerator random = crashRandom;
         if (random != null) {
@@ -92,19 +92,23 @@ public final class SimulatedLog implements SegmentStore {
         return failingWrites > 0 && !failedWritesReachDisk ? 0 : sectors;
     }
 
-    /** A write ends: with an entry that is there, or null. */
+    /**
+     * Completes a write, and throws if a fault is injected.
+     *
+     * @param entry null if the entry did not fully reach the disk
+     */
     void onWritten(@Nullable WrittenEntry entry) throws IOException {
         if (entry != null) {
             listener.onEntry(entry);
         }
         if (crashRandom != null) {
-            throw new IOException("the process is dead");
+            throw new IOException("simulated crash during a write");
         }
         if (failingWrites > 0) {
             failingWrites--;
             onFailure.run();
             throw failedWritesReachDisk
-                    ? new IOException("the disk is moody")
+                    ? new IOException("simulated transient I/O error")
                     : new FullException();
         }
     }
@@ -114,8 +118,8 @@ public final class SimulatedLog implements SegmentStore {
     }
 
     /**
-     * The process dies while this runs: of the first write some part may still reach the disk, and
-     * nothing after it does.
+     * Simulates a crash during the task: its first write may partly reach the disk, and later
+     * writes are lost.
      */
     void crashDuring(RandomGenerator random, Runnable task) {
         crashRandom = random;

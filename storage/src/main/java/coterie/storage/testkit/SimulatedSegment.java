@@ -53,7 +53,9 @@ final class SimulatedSegment implements Segment {
         log.onWritten(WrittenEntry.ifComplete(entry, storedBytes));
     }
 
-    /** What a crash has left here is on the disk. */
+    /**
+     * Has nothing to write, because all data that survives a simulated crash is already durable.
+     */
     @Override
     public void sync() throws IOException {
         log.onSync();

@@ -54,7 +54,7 @@ public final class SimulatedShard implements EngineRuntime {
     private long latestTimerId;
     private BooleanSupplier rejectsReads = () -> false;
 
-    /** Opens the shard that the disk holds, or makes one. */
+    /** Opens the shard on the disk, or creates one if the disk is empty. */
     public SimulatedShard(
             SimulatedDisk disk,
             Partitioner partitioner,
@@ -75,24 +75,23 @@ public final class SimulatedShard implements EngineRuntime {
         return engine;
     }
 
-    /** Soon the tables take over all that is in the log. */
+    /** Asks the writer to flush all logged writes to the tables. */
     public void requestFlush() {
         engine.writer().requestFlush();
     }
 
-    /** From now on scans and listings are rejected as often as this says. */
+    /** Rejects a scan or listing whenever the supplier returns true. */
     public void rejectReads(BooleanSupplier shouldReject) {
         rejectsReads = shouldReject;
     }
 
-    /** Whether the log holds anything that the tables do not. */
     public boolean hasUnflushedWrites() {
         return engine.buffers().hasUnflushedEntries();
     }
 
     /**
-     * Ends as the process does that is killed: what was not synced is lost, or some of it, and
-     * nobody hears from the engine again.
+     * Simulates a killed process: some or all unsynced data is lost, and the engine runs no more
+     * callbacks.
      */
     public void crash() {
         if (crashed) {
@@ -112,7 +111,7 @@ public final class SimulatedShard implements EngineRuntime {
         try {
             engine.writer().sync();
         } catch (IOException | RuntimeException _) {
-            // Nobody is left to hear of it.
+            // A crashed process cannot report errors.
         }
     }
 
@@ -138,7 +137,8 @@ public final class SimulatedShard implements EngineRuntime {
     }
 
     /**
-     * No disk here fails permanently, so that whatever stops a shard is a mistake in the engine.
+     * Propagates I/O errors. Simulated disks never fail permanently, so an error that stops a shard
+     * is a bug in the engine.
      */
     private static void runUnchecked(EngineRuntime.DiskTask work) {
         try {
@@ -154,7 +154,8 @@ public final class SimulatedShard implements EngineRuntime {
             if (engine.writer().isFinished()) {
                 finish();
             } else if (engine.writer().applyQueued()) {
-                // Once the group is shown: whoever keeps account of all writes hears of it first.
+                // The sync is posted after the updates' listeners, so that the simulator's checker
+                // sees each write before it can reach the disk.
                 post(() -> {
                     syncing = true;
                     schedule(environment.syncNanos().getAsLong(), this::sync);
@@ -308,7 +309,7 @@ public final class SimulatedShard implements EngineRuntime {
 
         @Override
         public String getName() {
-            return "silence";
+            return "no-op";
         }
 
         @Override

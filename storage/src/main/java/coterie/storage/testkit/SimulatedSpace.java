@@ -3,7 +3,10 @@ package coterie.storage.testkit;
 import coterie.storage.core.DiskSpace;
 import java.io.IOException;
 
-/** The free space of a simulated disk: plenty, only the reserve, or none. */
+/**
+ * The free space of a simulated disk, which is either practically unlimited, limited to the
+ * reserve, or zero.
+ */
 public final class SimulatedSpace implements DiskSpace {
 
     private static final long DEFAULT_FREE_BYTES = 1L << 40;
@@ -22,7 +25,7 @@ public final class SimulatedSpace implements DiskSpace {
         }
     }
 
-    /** The same with a reserve of so many bytes. */
+    /** Sets the reserve's size, and returns this object. */
     SimulatedSpace withReserve(long bytes) {
         reserveBytes = bytes;
         return this;

@@ -99,7 +99,7 @@ final class SimulatedTables implements SortedTables {
         public void close() {}
     }
 
-    @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Row(ShardTable table, byte @Nullable [] key, byte @Nullable [] value) {}
 
     @Override

@@ -10,7 +10,6 @@ public final class VirtualTime {
 
     public static final long MILLI = 1_000_000;
 
-    /** What the wall clocks say at the beginning. */
     public static final long START_WALL_MILLIS = 1_795_000_000_000L;
 
     private final PriorityQueue<ScheduledTask> queue = new PriorityQueue<>();
@@ -46,10 +45,9 @@ public final class VirtualTime {
         return sequence;
     }
 
-    /** Schedules a task. */
     public void schedule(long delayNanos, Runnable task) {
         if (delayNanos < 0) {
-            throw new IllegalArgumentException("a delay of " + delayNanos + " ns");
+            throw new IllegalArgumentException("negative delay: " + delayNanos + " ns");
         }
         queue.add(new ScheduledTask(nowNanos + delayNanos, sequence++, task));
     }
@@ -65,7 +63,8 @@ public final class VirtualTime {
     }
 
     /**
-     * Runs the next task if it is due by then. Otherwise moves the clock there and returns false.
+     * Runs the next task if it is due by the given time. Otherwise advances the clock to that time
+     * and returns false.
      */
     public boolean step(long untilNanos) {
         if (!queue.isEmpty() && queue.element().atNanos <= untilNanos) {
@@ -75,13 +74,12 @@ public final class VirtualTime {
         return false;
     }
 
-    /** Lets so many nanoseconds pass. */
+    /** Advances the clock, and runs all tasks that become due. */
     public void advanceNanos(long nanos) {
         long untilNanos = nowNanos + nanos;
         while (step(untilNanos)) {}
     }
 
-    /** Lets so many milliseconds pass. */
     public void advanceMillis(long millis) {
         advanceNanos(millis * MILLI);
     }

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 public record WrittenEntry(long number, ByteBuffer bytes) {
 
     /**
-     * The one that was written to some place, if all of it is there; or null. What was there before
-     * may complete what was cut short, since long values are often zeros.
+     * Returns the written entry if the stored bytes contain all of it, and otherwise null. Even a
+     * torn write can be complete if the old bytes happen to match, because long values are often
+     * zeros.
      */
     public static @Nullable WrittenEntry ifComplete(byte[] written, byte[] stored) {
         EntryHeader header = EntryHeader.read(ByteBuffer.wrap(written), 0);

@@ -14,7 +14,7 @@ import java.util.List;
  * holder may never have seen.
  *
  * <p>It is immutable and canonical, so equal sets have equal objects and equal bytes. Both parts
- * are sorted, and the vector covers no single dot. An actor's birth dot is always stored in the
+ * are sorted, and the vector covers no single dot. An actor's first dot is always stored in the
  * vector, because no dot precedes it.
  */
 public final class CausalContext {
@@ -31,11 +31,11 @@ public final class CausalContext {
     }
 
     /**
-     * The canonical context that covers exactly what the two parts cover together.
+     * Returns the canonical context that covers exactly the union of both parts.
      *
-     * @param vector for each dot, every dot of its actor up to it; any order, repeated actors
-     *     allowed
-     * @param singleDots dots that stand for themselves alone, in any order
+     * @param vector dots that each also cover all earlier dots of their actor, in any order; actors
+     *     may repeat
+     * @param singleDots dots that cover only themselves, in any order
      */
     public static CausalContext of(List<Dot> vector, List<Dot> singleDots) {
         if (vector.isEmpty() && singleDots.isEmpty()) {
@@ -59,7 +59,10 @@ public final class CausalContext {
                         : remainingDots.stream().distinct().toList());
     }
 
-    /** Whether nothing is left to sort or to drop, as in all that was ever stored or sent. */
+    /**
+     * Whether both parts are sorted and free of redundant dots, as in every stored or transmitted
+     * context.
+     */
     private static boolean isCanonical(List<Dot> vector, List<Dot> singleDots) {
         for (int i = 1; i < vector.size(); i++) {
             if (vector.get(i - 1).actor().compareTo(vector.get(i).actor()) >= 0) {
@@ -94,7 +97,9 @@ public final class CausalContext {
         return covers(vector, dot) || Collections.binarySearch(singleDots, dot) >= 0;
     }
 
-    /** Whether the entry of the dot's actor, if the sorted vector has one, reaches up to it. */
+    /**
+     * Whether the sorted vector has an entry for the dot's actor with at least the dot's counter.
+     */
     private static boolean covers(List<Dot> vector, Dot dot) {
         int low = 0;
         int high = vector.size() - 1;
@@ -140,30 +145,31 @@ public final class CausalContext {
         return of(concat(vector, other.vector), concat(singleDots, other.singleDots));
     }
 
-    /** This set and one dot more, which stands for itself alone. */
+    /** Returns this set plus one dot, without the earlier dots of its actor. */
     public CausalContext withSingleDot(Dot dot) {
         return covers(dot) ? this : of(vector, concat(singleDots, List.of(dot)));
     }
 
     /**
-     * This set and every dot of the given dot's actor up to it: only for whom has merged all of
-     * those.
+     * Returns this set plus all dots of the actor up to the given dot. The caller must have merged
+     * all of those writes.
      */
     public CausalContext withAllUpTo(Dot dot) {
         return covers(vector, dot) ? this : of(concat(vector, List.of(dot)), singleDots);
     }
 
-    /** This set, but for the entries and single dots that the other one covers. */
+    /** Returns this set without the vector entries and single dots that the other set covers. */
     public CausalContext without(CausalContext other) {
         if (isEmpty() || other.isEmpty()) {
             return this;
         }
-        // A single dot of the other's covers nothing below it.
+        // Only a vector entry can cover a vector entry, because a single dot does not cover earlier
+        // dots.
         List<Dot> entries = vector.stream().filter(entry -> !covers(other.vector, entry)).toList();
         return of(entries, singleDots.stream().filter(dot -> !other.covers(dot)).toList());
     }
 
-    /** The entries and the single dots that both have, each just so. */
+    /** The vector entries and single dots that are identical in both contexts. */
     public CausalContext commonEntries(CausalContext other) {
         return of(inBoth(vector, other.vector), inBoth(singleDots, other.singleDots));
     }
@@ -179,7 +185,7 @@ public final class CausalContext {
         return combined;
     }
 
-    /** The version vector: per actor its greatest covered dot, sorted by actor. */
+    /** The version vector: the greatest covered dot of each actor, sorted by actor. */
     public List<Dot> vector() {
         return vector;
     }
@@ -189,7 +195,7 @@ public final class CausalContext {
         return singleDots;
     }
 
-    /** How many entries and single dots it takes to say. */
+    /** The number of vector entries and single dots. */
     public int size() {
         return vector.size() + singleDots.size();
     }
@@ -198,10 +204,7 @@ public final class CausalContext {
         return vector.isEmpty() && singleDots.isEmpty();
     }
 
-    /**
-     * The greatest counter that this set holds of the incarnation, under whatever birth; 0 if it
-     * holds none.
-     */
+    /** The greatest counter among all actors with this incarnation, or 0 if there is none. */
     public long greatestCounterOf(long incarnation) {
         long greatest = 0;
         for (Dot entry : vector) {

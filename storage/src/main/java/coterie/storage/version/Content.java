@@ -6,16 +6,16 @@ import java.util.Arrays;
  * A stored value as the client sent it.
  *
  * @param contentType the {@code Content-Type} header's text, as given
- * @param bytes the value; neither side copies it, and nobody may change it once it is here
- * @param expiresAtMillis when it expires, or {@link #NEVER}
+ * @param bytes the value, which is shared without copying and must not be modified
+ * @param expiresAtMillis when the value expires, or {@link #NEVER}
  */
 @SuppressWarnings(
-        "ArrayRecordComponent") // equality is defined by the contents, below; a copy per read would
-// cost
+        "ArrayRecordComponent") // equals compares the contents, and copying on each read is too
+                                // costly
 public record Content(String contentType, byte[] bytes, long expiresAtMillis) implements Value {
     /**
-     * The type of a map's entries, which no client can send. Their bytes begin with a varint
-     * revision and a kind, 0 for a counter's total.
+     * The reserved content type of map entries, which clients cannot send. An entry's bytes begin
+     * with a varint revision and a kind byte, which is 0 for a counter total.
      */
     public static final String MAP_ENTRY_TYPE = "\0entry";
 

@@ -9,7 +9,7 @@ import java.util.HexFormat;
  * sequence.
  *
  * @param actor the issuer of the dot
- * @param counter the actor's counter, at least the actor's birth
+ * @param counter at least the actor's first counter
  */
 public record Dot(Actor actor, long counter) implements Comparable<Dot> {
 
@@ -18,12 +18,11 @@ public record Dot(Actor actor, long counter) implements Comparable<Dot> {
             throw new IllegalArgumentException(
                     "counter "
                             + counter
-                            + " lies before its actor's birth "
+                            + " is less than its actor's first counter "
                             + actor.firstCounter());
         }
     }
 
-    /** Whether this is the first dot of its actor, below which there is nothing to have missed. */
     public boolean isFirstOfActor() {
         return counter == actor.firstCounter();
     }
@@ -35,7 +34,10 @@ public record Dot(Actor actor, long counter) implements Comparable<Dot> {
         return byActor != 0 ? byActor : Long.compare(counter, other.counter);
     }
 
-    /** The dot as clients see it: {@code incarnation.birth:counter}, the first in hexadecimal. */
+    /**
+     * The dot as clients see it: {@code incarnation.firstCounter:counter}, with the incarnation in
+     * hexadecimal.
+     */
     @Override
     public String toString() {
         return HexFormat.of().toHexDigits(actor.incarnation())
@@ -45,7 +47,7 @@ public record Dot(Actor actor, long counter) implements Comparable<Dot> {
                 + counter;
     }
 
-    /** By hand, as {@link Actor#equals} is. */
+    /** Written explicitly for speed; see {@link Actor#equals}. */
     @Override
     public boolean equals(Object other) {
         return other instanceof Dot that && counter == that.counter && actor.equals(that.actor);

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Siblings {
 
-    /** Of a key that nobody has ever written. */
+    /** The state of a key that was never written. */
     public static final Siblings NONE = new Siblings(CausalContext.EMPTY, List.of());
 
     private static final long SIBLING_HEAP_BYTES = 160;
@@ -44,10 +44,10 @@ public final class Siblings {
     }
 
     /**
-     * Siblings as they were stored or received.
+     * Creates siblings from stored or received parts.
      *
-     * @param values in any order
-     * @throws IllegalArgumentException if a dot stands twice, or is not covered by the context
+     * @param values the siblings, in any order
+     * @throws IllegalArgumentException if a dot occurs twice, or is not covered by the context
      */
     public static Siblings of(CausalContext context, List<Sibling> values) {
         List<Sibling> sorted = isSorted(values) ? List.copyOf(values) : sort(values);
@@ -57,7 +57,7 @@ public final class Siblings {
                 throw new IllegalArgumentException("the context does not cover the sibling " + dot);
             }
             if (i > 0 && sorted.get(i - 1).dot().equals(dot)) {
-                throw new IllegalArgumentException("the sibling " + dot + " stands twice");
+                throw new IllegalArgumentException("the sibling " + dot + " occurs twice");
             }
         }
         return context.isEmpty() ? NONE : new Siblings(context, sorted);
@@ -77,21 +77,20 @@ public final class Siblings {
     }
 
     /**
-     * A client's write at the replica that coordinates it.
+     * Applies a client's write at the coordinating replica.
      *
-     * <p>The siblings that the client's context covers go, the new one comes, and this replica's
-     * context takes in both.
+     * <p>The new sibling replaces the siblings that the client's context covers. The resulting
+     * context also covers the client's context and the new dot.
      *
-     * @param clientContext the client's context
-     * @param newSibling the new sibling; its dot is fresh, and this replica has merged every
-     *     earlier dot of its actor
-     * @throws IllegalStateException if the dot is not fresh: it would be lost to everyone who has
-     *     seen it already
+     * @param newSibling must have an unused dot, and this replica must have merged every earlier
+     *     dot of its actor
+     * @throws IllegalStateException if the dot was used before, because replicas that have seen it
+     *     would discard the write
      */
     public Siblings write(CausalContext clientContext, Sibling newSibling) {
         Dot dot = newSibling.dot();
         if (context.covers(dot) || clientContext.covers(dot)) {
-            throw new IllegalStateException("the dot " + dot + " is issued a second time");
+            throw new IllegalStateException("the dot " + dot + " was already issued");
         }
         List<Sibling> newValues = new ArrayList<>(values.size() + 1);
         int insertIndex = 0;
@@ -106,12 +105,13 @@ public final class Siblings {
     }
 
     /**
-     * What both sides know: a sibling that both hold stays, one that a single side holds stays
-     * unless the other side's context covers its dot, for then it was superseded there.
+     * Merges the states of two replicas. A sibling that both have is kept. A sibling that only one
+     * has is kept unless the other's context covers its dot, which means that it was superseded
+     * there.
      *
-     * @throws DivergedException if both contexts are equal and the siblings other than totals and
-     *     expiring values are not, or if one dot stands for two values; no correct history brings
-     *     that about
+     * @throws DivergedException if the contexts are equal but the siblings differ (apart from
+     *     counter totals and expiring values), or if one dot has two values; neither can happen in
+     *     a correct history
      */
     public Siblings merge(Siblings other) {
         if (context.equals(other.context)) {
@@ -140,7 +140,10 @@ public final class Siblings {
         return new Siblings(context.join(other.context), List.copyOf(merged));
     }
 
-    /** Replicas free expired siblings and fold totals without changing the context. */
+    /**
+     * Excludes expiring values and counter totals, because expiry and counter folding change them
+     * without changing the context.
+     */
     private List<Sibling> stableValues() {
         return values.stream()
                 .filter(sibling ->
@@ -149,7 +152,10 @@ public final class Siblings {
                 .toList();
     }
 
-    /** The tombstone of an expired value wins over that value, and a fold over its parts. */
+    /**
+     * The tombstone of an expired value wins over that value, and a folded total wins over its
+     * earlier revisions.
+     */
     private Sibling mergeSameDot(Sibling sibling, Sibling otherSibling, Siblings other) {
         if (Objects.equals(sibling, otherSibling)) { // usually the same object
             return sibling;
@@ -167,7 +173,7 @@ public final class Siblings {
         throw new DivergedException(this, other);
     }
 
-    /** Which of two sorted lists has the smaller dot next; one that has ended has none. */
+    /** Compares the next dots of two sorted lists. An exhausted list sorts last. */
     private int compareNext(int index, List<Sibling> others, int otherIndex) {
         if (index == values.size()) {
             return 1;
@@ -185,17 +191,17 @@ public final class Siblings {
     }
 
     /**
-     * The sibling with the greatest write time, and of equal ones the one with the greatest dot; a
-     * tombstone may be it. Null where there is none.
+     * The sibling with the latest write time, which may be a tombstone, or null if there are no
+     * siblings.
      *
-     * <p>Dots are unique, so the order is total: whoever holds the same siblings picks the same
-     * one, whatever the order in which they came together.
+     * <p>The greater dot breaks a tie. Dots are unique, so all replicas with the same siblings pick
+     * the same winner, regardless of merge order.
      */
     public @Nullable Sibling lastWritten() {
         Sibling last = null;
         for (int i = 0; i < values.size(); i++) {
             Sibling sibling = values.get(i);
-            // Sorted by dot, so that of equal times the later place has the greater dot.
+            // The values are sorted by dot, so >= lets the greater dot win a tie.
             if (last == null || sibling.writtenAtMillis() >= last.writtenAtMillis()) {
                 last = sibling;
             }
@@ -204,11 +210,11 @@ public final class Siblings {
     }
 
     /**
-     * What a reader is shown where the last write wins: {@link #lastWritten} alone, under the whole
-     * context, since whoever writes after it shall replace the others as well.
+     * The result of a last-write-wins read: only {@link #lastWritten}, but with the full context,
+     * so that the client's next write replaces the other siblings too.
      *
-     * <p>Only to be shown. Stored or merged it would claim that the others were superseded, which
-     * nobody has decided.
+     * <p>The result must never be stored or merged, because it would wrongly mark the other
+     * siblings as superseded.
      */
     public Siblings onlyLastWritten() {
         Sibling last = values.size() < 2 || hasMapEntries() ? null : lastWritten();
@@ -225,7 +231,7 @@ public final class Siblings {
         return false;
     }
 
-    /** The same context without the siblings that have expired by this time. */
+    /** Removes the siblings that have expired by this time, and keeps the context. */
     public Siblings withoutExpired(long nowMillis) {
         for (int i = 0; i < values.size(); i++) {
             if (values.get(i).value().isExpiredAt(nowMillis)) {
@@ -239,7 +245,7 @@ public final class Siblings {
         return this;
     }
 
-    /** The same, with tombstones in place of the values that have expired by this time. */
+    /** Returns a copy in which tombstones replace the values that have expired by this time. */
     public Siblings withExpiredAsTombstones(long nowMillis) {
         return new Siblings(
                 context,
@@ -251,7 +257,10 @@ public final class Siblings {
                         .toList());
     }
 
-    /** The earliest expiry time of a value that has not been freed, or {@link Value#NEVER}. */
+    /**
+     * The earliest expiry time of a value that no tombstone has replaced yet, or {@link
+     * Value#NEVER}.
+     */
     public long nextExpiryMillis() {
         long earliestMillis = Value.NEVER;
         for (int i = 0; i < values.size(); i++) {
@@ -263,8 +272,9 @@ public final class Siblings {
     }
 
     /**
-     * What a client reads at this time. The last write is chosen first, or a value that had lost to
-     * it would reappear when it expires.
+     * The siblings that a client reads at this time. With last-write-wins, the winner is chosen
+     * before expired values are removed. Otherwise an older value would reappear when the winner
+     * expires.
      */
     public Siblings visibleAt(long nowMillis, boolean lastWriteWins) {
         return (lastWriteWins ? onlyLastWritten() : this)
@@ -272,7 +282,10 @@ public final class Siblings {
                 .withoutExpiringDuplicates();
     }
 
-    /** Concurrent touches leave equal values, of which a reader sees the last to expire. */
+    /**
+     * Concurrent updates of a value's expiry time leave equal siblings. A reader sees only the one
+     * that expires last.
+     */
     private Siblings withoutExpiringDuplicates() {
         return values.size() < 2 || nextExpiryMillis() == Value.NEVER
                 ? this
@@ -294,8 +307,8 @@ public final class Siblings {
     }
 
     /**
-     * The part of the context whose actors have issued none of the values: it only keeps what was
-     * superseded from coming back.
+     * The context entries whose actors issued none of the current values. They only prevent
+     * superseded values from reappearing.
      */
     public CausalContext prunableEntries() {
         Set<Actor> activeActors = new TreeSet<>();
@@ -310,27 +323,31 @@ public final class Siblings {
     }
 
     /**
-     * The same values under a shorter context. Whether anybody may still have what the entries
-     * superseded is the asker's to know.
+     * Removes entries from the context, and keeps the values. The caller must ensure that no node
+     * still has a value that those entries superseded.
      *
-     * @param entries those of them go that are idle, and just as they are here
+     * @param entries the candidates, of which only exact matches with {@link #idleEntries} are
+     *     removed
      */
     public Siblings withPrunedContext(CausalContext entries) {
         CausalContext pruned = prunableEntries().commonEntries(entries);
         return pruned.isEmpty() ? this : new Siblings(context.without(pruned), values);
     }
 
-    /** Every dot this replica has ever held of the key, but for what all have forgotten. */
+    /**
+     * Covers every dot that this replica has stored for the key, except for entries that all
+     * replicas have pruned.
+     */
     public CausalContext context() {
         return context;
     }
 
-    /** The concurrent values, tombstones among them, sorted by dot. */
+    /** The concurrent values, including tombstones, sorted by dot. */
     public List<Sibling> values() {
         return values;
     }
 
-    /** Whether a reader finds nothing: no sibling at all, or tombstones alone. */
+    /** Whether the key has no siblings, or only tombstones. */
     public boolean isAbsent() {
         for (Sibling sibling : values) {
             if (!sibling.isTombstone()) {
@@ -346,8 +363,8 @@ public final class Siblings {
     }
 
     /**
-     * About what the siblings take in memory. That is far more than their values if they are a
-     * map's entries.
+     * The approximate heap usage. For a map's many small entries, it far exceeds {@link
+     * #sizeBytes()}.
      */
     public long heapBytes() {
         return sizeBytes() + SIBLING_HEAP_BYTES * Math.max(0, values.size() - 1);

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) {
 
-    /** Omitting less would not pay for the risk that the receiver lacks a value. */
+    /** Smaller savings are not worth the risk that the receiver lacks a value. */
     public static final int MIN_OMITTED_BYTES = 256;
 
     /** Stands for an omitted value. */

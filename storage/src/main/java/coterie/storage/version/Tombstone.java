@@ -4,8 +4,8 @@ package coterie.storage.version;
  * The marker of a delete, or what remains of an expired value. It is stored as a sibling, so that
  * it replicates and merges like any other write.
  *
- * @param expiresAtMillis that of the value that it replaces under the same dot, or {@link #NEVER}
- *     for a delete
+ * @param expiresAtMillis the expiry time of the value that this tombstone replaces under the same
+ *     dot, or {@link #NEVER} for a delete
  */
 public record Tombstone(long expiresAtMillis) implements Value {
     /** The marker of a delete. */
@@ -16,7 +16,10 @@ public record Tombstone(long expiresAtMillis) implements Value {
         return 0;
     }
 
-    /** Some replica has already freed the value, so the time does not matter. */
+    /**
+     * Ignores the time, because a tombstone with an expiry time means that some replica has already
+     * expired the value.
+     */
     @Override
     public boolean isExpiredAt(long nowMillis) {
         return hasExpiry();

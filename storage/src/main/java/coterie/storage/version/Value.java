@@ -8,12 +8,10 @@ public sealed interface Value permits Content, Tombstone {
     /** The latest expiry time: the end of the year 9999. */
     long MAX_EXPIRY_MILLIS = 253_402_300_799_999L;
 
-    /** An unknown current time. It precedes every expiry time, so nothing expires by it. */
+    /** An unknown current time. It precedes every expiry time, so it makes no value expire. */
     long NO_TIME = Long.MIN_VALUE;
 
-    /**
-     * The bytes that count against the limits of a key: those of the content, 0 for a tombstone.
-     */
+    /** The size that counts towards a key's limits: the content's length, or 0 for a tombstone. */
     int sizeBytes();
 
     /** When the value expires, in milliseconds since 1970, or {@link #NEVER}. */
@@ -27,17 +25,19 @@ public sealed interface Value permits Content, Tombstone {
     /** Whether it has expired by this time, which may be {@link #NO_TIME}. */
     boolean isExpiredAt(long nowMillis);
 
-    /** Whether it is an entry of a map. */
     default boolean isMapEntry() {
         return false;
     }
 
-    /** Whether it is a share of a counter. Folding changes and removes those without a new dot. */
+    /**
+     * Whether this is a partial total of a map's counter. Folding, which sums totals, changes and
+     * removes them without a new dot.
+     */
     default boolean isCounterTotal() {
         return false;
     }
 
-    /** How often totals have been folded into it. */
+    /** How often other counter totals have been folded into this value. */
     default long revision() {
         return 0;
     }

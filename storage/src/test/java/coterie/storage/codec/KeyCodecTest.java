@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 class KeyCodecTest {
 
-    /** What LMDB takes unless it is built otherwise. */
+    /** The key size limit of a default LMDB build. */
     private static final int LMDB_MAX_KEY_BYTES = 511;
 
     private static final Partitioner PARTITIONER = new Partitioner(16);

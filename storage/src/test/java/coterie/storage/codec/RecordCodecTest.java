@@ -123,8 +123,8 @@ class RecordCodecTest {
     }
 
     /**
-     * A checksum is no protection against a writer's mistake: behind a right one, too, any bytes
-     * are harmless.
+     * A buggy writer produces a valid checksum too, so the decoder must handle arbitrary bytes
+     * safely.
      */
     @Test
     void mutatedBytesWithAValidChecksumAreRejectedOrRoundTrip() {

@@ -18,7 +18,7 @@ class RegisterRowCodecTest {
         return RegisterRowCodec.decode(ByteBuffer.wrap(bytes));
     }
 
-    /** The digits 1 to 9 are what checksums are told by: E3069283 is that of CRC-32C. */
+    /** E3069283 is the standard CRC-32C check value for the input "123456789". */
     @Test
     void format1MatchesGoldenBytes() throws MalformedException {
         byte[] content = "123456789".getBytes(StandardCharsets.US_ASCII);

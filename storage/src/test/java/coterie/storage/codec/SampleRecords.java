@@ -16,19 +16,19 @@ import java.util.List;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Records to write and read: one that never changes, for the golden files, and any number of
- * others.
- */
+/** Records for codec tests: fixed ones for the golden files, and a generator of random ones. */
 final class SampleRecords {
 
     private static final Actor A = new Actor(0x0123_4567_89AB_CDEFL, 17);
     private static final Actor B = new Actor(-2, 300);
 
-    /** A value of two actors, beside a tombstone; a gap; the actor's own next dot at hand. */
+    /**
+     * A record with a value and a tombstone from two actors, gaps in its context, and a local
+     * actor.
+     */
     static final StoredRecord TWO_SIBLINGS = new StoredRecord(twoSiblings(), 3, A, true);
 
-    /** The smallest record there is. */
+    /** The smallest possible record. */
     static final StoredRecord SMALLEST = new StoredRecord(Siblings.NONE, 1, null, false);
 
     static final Gen<StoredRecord> RECORDS = SampleRecords::record;

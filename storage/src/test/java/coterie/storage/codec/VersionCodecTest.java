@@ -64,7 +64,7 @@ class VersionCodecTest {
             assertThat(VersionCodec.decodeValue(hex(layout.getKey()))).isEqualTo(layout.getValue());
         }
         assertThatThrownBy(() -> VersionCodec.decodeValue(hex("03 7fffffffffffffff")))
-                .hasMessageContaining("an expiry time");
+                .hasMessageContaining("expiry time is out of range");
     }
 
     @Test
@@ -86,16 +86,18 @@ class VersionCodecTest {
         assertMalformed("01" + actor1 + "00 01 0000", "canonical");
         assertMalformed("01" + actor1 + "01 0003 01 0002", "canonical");
         assertMalformed("02" + actor1 + actor2 + "01 0000 00", "canonical");
-        assertMalformed("01" + actor1 + "01 0100 00", "actor 1 of 1");
-        assertMalformed("01 0000000000000001 00 01 0000 00", "a birth of 0");
+        assertMalformed(
+                "01" + actor1 + "01 0100 00", "actor index 1 is out of range for table size 1");
+        assertMalformed(
+                "01 0000000000000001 00 01 0000 00", "first counter must be positive, but is 0");
         assertMalformed("01" + actor1 + "01 00 FBFFFFFFFFFFFFFF7F 00", "63 bits");
         assertMalformed("01" + actor1 + "01 00 8000 00", "shortest form");
     }
 
     @Test
     void oversizedLengthIsRejectedBeforeAllocation() {
-        assertMalformed("FFFFFFFF07", "2147483647 things are announced where 0 bytes are left");
-        assertMalformed("FFFFFFFFFFFFFFFFFF01", "18446744073709551615 things");
+        assertMalformed("FFFFFFFF07", "2147483647 elements cannot fit in the remaining 0 bytes");
+        assertMalformed("FFFFFFFFFFFFFFFFFF01", "18446744073709551615 elements");
         assertThatThrownBy(() -> VersionCodec.decodeValue(hex("01 FFFFFFFF07 00")))
                 .isInstanceOf(MalformedException.class);
         assertThatThrownBy(() -> VersionCodec.decodeValue(hex("01 00 FFFFFFFF07 00")))

@@ -1,4 +1,4 @@
-/** The layouts, pinned by golden files and attacked with altered bytes. */
+/** Tests the binary formats against golden files and with corrupted input. */
 @NullMarked
 package coterie.storage.codec;
 

@@ -30,7 +30,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The buckets of a shard against the keys that it was given, wherever these stand by now. */
+/** Checks a shard's list of buckets against its keys, both before and after they are flushed. */
 final class BucketNamesTest {
 
     private static final List<String> BUCKETS = List.of("a", "a-", "ab", "b");

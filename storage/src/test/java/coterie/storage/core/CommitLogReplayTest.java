@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A start after a crash that takes several transactions, and may be cut short itself. */
+/**
+ * Tests a commit log replay that takes several transactions, and may itself be interrupted by a
+ * crash.
+ */
 class CommitLogReplayTest {
     private static final int KEYS = 4_000;
     private static final int ROUNDS = 3;
@@ -42,7 +45,10 @@ class CommitLogReplayTest {
     private TreeUpdater trees;
     private long maxLogBytes = Long.MAX_VALUE;
 
-    /** Tables that take so many commits, and none while the log takes all room. */
+    /**
+     * Tables that fail after {@code maxCommits} commits, and report a full disk while the log
+     * exceeds {@code maxLogBytes}.
+     */
     private final class FailingTables implements SortedTables {
         private final SortedTables tables;
         private final int maxCommits;
@@ -55,7 +61,7 @@ class CommitLogReplayTest {
         @Override
         public void commit(Consumer<Transaction> changes) throws IOException {
             if (commits == maxCommits) {
-                throw new IOException("the process has ended");
+                throw new IOException("simulated crash");
             }
             if (logBytes() > maxLogBytes) {
                 throw new SimulatedSpace.FullException();
@@ -141,7 +147,8 @@ class CommitLogReplayTest {
     void replayStoresEachRowOnceInBoundedTransactions() throws IOException {
         assertThat(recover(MEMTABLE_BYTES, Integer.MAX_VALUE).mayHaveLostData()).isFalse();
 
-        // A record and its row in the listing may each take a page; then comes the state.
+        // Each record and its listing row count as one page each. A further commit stores the
+        // state.
         long chunks = Math.ceilDiv(2L * KEYS * Flusher.PAGE_BYTES, CommitLogReplay.MAX_BATCH_BYTES);
         assertThat((long) commits).isBetween(chunks + 1, chunks + 2);
         shard.disk().checkRecovered();
@@ -177,13 +184,13 @@ class CommitLogReplayTest {
         }
         maxLogBytes = neededBytes + CommitLog.DEFAULT_SPARE_BYTES;
 
-        assertThatThrownBy(() -> recover(100_000, 2)).hasMessage("the process has ended");
+        assertThatThrownBy(() -> recover(100_000, 2)).hasMessage("simulated crash");
 
         assertThat(recover(MEMTABLE_BYTES, Integer.MAX_VALUE).mayHaveLostData()).isFalse();
         shard.disk().checkRecovered();
     }
 
-    /** A killed process may have left the last entry in the page cache alone. */
+    /** After a process is killed, its last entry may exist only in the page cache. */
     @Test
     void replayWritesNothingUntilTheLogIsSynced() {
         ((SimulatedLog) disk().log()).failSyncs();

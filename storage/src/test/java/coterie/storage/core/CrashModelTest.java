@@ -23,10 +23,10 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random writes, drains, shutdowns and crashes, some in the middle of a sync or a commit, against a
- * map. Each write is a commit of two keys. Whatever was acknowledged is there; what was not is
- * there as a whole, or not at all. {@link SimulatedShard} sees to it besides that each start finds
- * exactly what had reached the disk.
+ * Runs random writes, flushes, shutdowns and crashes (some during a sync or commit) against an
+ * in-memory model. Each write commits two keys. Acknowledged writes must survive, and other writes
+ * must survive for both keys or neither. {@link SimulatedShard} also checks that each restart
+ * recovers exactly the data that reached the disk.
  */
 class CrashModelTest {
 
@@ -46,10 +46,10 @@ class CrashModelTest {
         private final SplittableRandom random;
         private final SimulatedHarness shard;
 
-        /** By key, the number last acknowledged. */
+        /** The last acknowledged version of each key. */
         private final Map<Integer, Long> acknowledged = new TreeMap<>();
 
-        /** By key, the number last written. */
+        /** The last submitted version of each key. */
         private final Map<Integer, Long> written = new TreeMap<>();
 
         private long lastVersion;

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
-/** Looks into an engine, for tests of what it runs on. */
+/** Exposes package-private parts of the engine to tests in other packages. */
 public final class EngineInternals {
 
     public static final String FLUSHER_CLASS_NAME = Flusher.class.getName();
@@ -20,12 +20,12 @@ public final class EngineInternals {
 
     private EngineInternals() {}
 
-    /** Runs a task while nothing can be taken out of the queue. */
+    /** Runs a task while the writer is blocked from dequeuing updates. */
     public static void runWithQueueLocked(Engine engine, Runnable task) {
         engine.queue().runWithLock(task);
     }
 
-    /** Waits until the tables hold all that is acknowledged. */
+    /** Waits until all synced updates are in the tables. */
     public static void flushAndWait(Engine engine) {
         while (engine.buffers().hasUnflushedEntries()) {
             engine.writer().requestFlush();
@@ -33,27 +33,26 @@ public final class EngineInternals {
         }
     }
 
-    /** Lets the tables soon take over what is in the log. */
     public static void requestFlush(Engine engine) {
         engine.writer().requestFlush();
     }
 
-    /** Whether the last commit to the tables found no room. */
     public static boolean isFlushBlockedByFullDisk(Engine engine) {
         return engine.flusher().isDiskFull();
     }
 
-    /** About how much the tables do not hold. */
     public static long unflushedBytes(Engine engine) {
         return engine.buffers().unflushedDiskBytes();
     }
 
-    /** The last dot's counter. Only before the first update. */
+    /**
+     * Call it only before the first update, because the writer thread owns the counter afterwards.
+     */
     public static long lastDotCounter(Engine engine) {
         return engine.dotSequence().lastCounter();
     }
 
-    /** The entries of a log that tables do not hold. */
+    /** Returns the log entries that are not in the tables yet. */
     public static LogTail unflushedEntries(SortedTables tables, CommitLog log) throws IOException {
         ShardState state = new Tables(tables, System.getLogger("test")).readState();
         return log.tail(Objects.requireNonNull(state).runId(), state.commitNumber());

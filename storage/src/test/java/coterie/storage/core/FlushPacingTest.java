@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** When the pieces of a batch go that has come of age. */
+/** Tests the pacing of a flush that starts because the memtable has reached its age limit. */
 class FlushPacingTest {
     private static final int KEYS = 20 * Flusher.PACED_CHUNK_ROWS;
     private static final long MEMTABLE_BYTES = 16 << 20;
@@ -49,7 +49,10 @@ class FlushPacingTest {
         flushStartNanos = shard.nanos();
     }
 
-    /** The share of the greatest age that passes until the tables have so many records. */
+    /**
+     * Runs until the tables have this many records, and returns the time since the flush started,
+     * as a fraction of the age limit.
+     */
     private double relativeTimeToFlush(int records) {
         shard.runUntil(() -> shard.disk().table(ShardTable.RECORDS).size() >= records);
         return (double) (shard.nanos() - flushStartNanos) / MAX_AGE_NANOS;

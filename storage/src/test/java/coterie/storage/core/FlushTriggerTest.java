@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** When LMDB takes over what is in the log. */
+/** Tests when a flush from the commit log to LMDB becomes due. */
 class FlushTriggerTest {
 
     private static final long MEMTABLE_BYTES = 1 << 20;
@@ -22,7 +22,10 @@ class FlushTriggerTest {
                     new SplittableRandom(1),
                     0);
 
-    /** How long a log must be until LMDB takes over, with nothing in memory and no time passed. */
+    /**
+     * Returns the log size at which a flush becomes due, with an empty memtable and no elapsed
+     * time.
+     */
     private long logBytesUntilDue() {
         trigger.beforeAppend(0);
         long bytes = 0;

@@ -39,7 +39,9 @@ import java.util.SplittableRandom;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** A drain of several pieces. */
+/**
+ * Tests flushes that take several chunks (transactions), and the commit log's use of disk space.
+ */
 class FlusherTest {
     private static final int KEYS = 3 * Flusher.PACED_CHUNK_ROWS + 1;
     private static final SiblingLimits LARGE_VALUE_LIMITS = new SiblingLimits(1, 1 << 20);
@@ -73,7 +75,10 @@ class FlusherTest {
         return shard.disk().table(ShardTable.RECORDS).size();
     }
 
-    /** The listing's rows come first, and fill whole pieces but for one row. */
+    /**
+     * Listing rows are flushed first. One of them spills into the first chunk of records, and
+     * displaces a record.
+     */
     private static int recordsAfterChunks(int chunks) {
         return chunks * Flusher.PACED_CHUNK_ROWS - KEYS % Flusher.PACED_CHUNK_ROWS;
     }
@@ -178,7 +183,7 @@ class FlusherTest {
         return outcomes;
     }
 
-    /** Writes one key again and again, closes the shard, and tells what its log takes then. */
+    /** Overwrites one key repeatedly, closes the shard, and returns the size of its log. */
     private long logBytesAfterWriting(int times, int valueBytes) throws IOException {
         assertThat(writeHotKey(times, valueBytes))
                 .hasOnlyElementsOfType(UpdateOutcome.Durable.class);
@@ -272,7 +277,7 @@ class FlusherTest {
         assertThat(logBytes()).isLessThan(2 * 20 * 50_000);
     }
 
-    /** Each start of a simulated shard compares its tables with all that was synced. */
+    /** On each start, the simulated shard also checks that its tables contain all synced data. */
     @Test
     void replayRestoresValuesOmittedFromDeltasAfterACrashAtAnyPoint() {
         Property.forAll(

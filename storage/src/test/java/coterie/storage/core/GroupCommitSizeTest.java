@@ -27,7 +27,10 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Small updates of large records: a group holds each record whole, so few share a sync. */
+/**
+ * Tests the size limit of a group commit. Even a small update keeps its entire record in memory, so
+ * only a few updates of large records can share a sync.
+ */
 class GroupCommitSizeTest {
     private static final int VALUE_BYTES = 1 << 20;
     private static final int RECORDS_PER_GROUP = (int) UpdateQueue.MAX_BATCH_BYTES / VALUE_BYTES;
@@ -35,7 +38,6 @@ class GroupCommitSizeTest {
     private static final ReplicatedRecord LARGE_RECORD = record(1, VALUE_BYTES);
     private static final ReplicatedRecord SMALL_RECORD = record(2, 1);
 
-    /** A write that leaves one more sibling. */
     private static final Update ADD_SIBLING =
             new CoordinatedWrite(
                     null,
@@ -61,7 +63,7 @@ class GroupCommitSizeTest {
         return new ReplicatedRecord(Siblings.NONE.write(CausalContext.EMPTY, sibling), 3);
     }
 
-    /** Queues the update for all keys at once, and returns how many of them each group took. */
+    /** Queues the update for all keys at once, and returns the number of updates in each group. */
     private List<Integer> updateAllAndGetGroupSizes(IntFunction<Slot> slot, Update update) {
         List<Integer> durableKeys = new ArrayList<>();
         Map<Long, Integer> countByCompletionTime = new TreeMap<>();
@@ -92,7 +94,7 @@ class GroupCommitSizeTest {
                 .containsExactly(RECORDS_PER_GROUP, RECORDS_PER_GROUP, 1);
     }
 
-    /** Each is there as bytes and as a record. */
+    /** Each hint counts twice, because it is in memory both encoded and decoded. */
     @Test
     void groupIsLimitedByTheSizeOfItsResultingHints() {
         updateAllAndGetGroupSizes(GroupCommitSizeTest::hintSlot, new StoreHint(LARGE_RECORD, true));
@@ -112,7 +114,9 @@ class GroupCommitSizeTest {
                 .containsExactly(RECORDS_PER_GROUP - 1, RECORDS_PER_GROUP - 1, 3);
     }
 
-    /** They need no sync, so the queue shows how many a turn has taken. */
+    /**
+     * Unchanged records need no sync, so the test infers the group's size from the queue's length.
+     */
     @Test
     void unchangedRecordsCountTowardsTheLimit() {
         updateAllAndGetGroupSizes(GroupCommitSizeTest::recordSlot, new Merge(LARGE_RECORD, false));

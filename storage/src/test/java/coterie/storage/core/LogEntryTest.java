@@ -22,7 +22,7 @@ final class LogEntryTest {
     private static final ShardState STATE =
             new ShardState(0x0123_4567_89AB_CDEFL, 258, false, 0x0304, true, 7);
 
-    /** A record put, with its listing key; another one removed, with its listing key. */
+    /** The format number, the length of the shard state, and the state. */
     private static final String FORMAT_1_HEADER = "01" + "0027" + hex(STATE.encode());
 
     private static String hex(byte[] bytes) {
@@ -78,17 +78,17 @@ final class LogEntryTest {
                                         + rowHex(1, "listed", "")
                                         + rowHex(0, "key", "a1b2")
                                         + removedRowHex(0, "gone")
-                                        + rowHex(4, "stone", "00")
-                                        + removedRowHex(5, "owed")
-                                        + rowHex(8, "cell", "01")
+                                        + rowHex(4, "tombstone", "00")
+                                        + removedRowHex(5, "repair")
+                                        + rowHex(8, "register", "01")
                                         + rowHex(9, "listed", "")))
                 .containsExactly(
                         "1 listed ",
                         "0 key a1b2",
                         "0 gone removed",
-                        "4 stone 00",
-                        "5 owed removed",
-                        "8 cell 01",
+                        "4 tombstone 00",
+                        "5 repair removed",
+                        "8 register 01",
                         "9 listed ");
     }
 

@@ -28,7 +28,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Groups, and a memtable that they go into by way of the log, against a sorted map. */
+/**
+ * Checks write batches, and the memtable that receives them as log entries, against a sorted map.
+ */
 final class MemtableTest {
 
     private static final int KEYS = 256;
@@ -36,7 +38,10 @@ final class MemtableTest {
     private static final int STEPS = 600;
     private static final ShardState STATE = new ShardState(1, 1, false, 1, false, 1);
 
-    /** Notes what a batch stores. */
+    /**
+     * Records the rows that a flush writes ("+") or removes ("-"). Listing rows have the prefix
+     * "l".
+     */
     private static final class RecordingTransaction implements SortedTables.Transaction {
         private final List<String> rows = new ArrayList<>();
         private final Map<String, ByteBuffer> records = new TreeMap<>();
@@ -153,7 +158,7 @@ final class MemtableTest {
                 });
     }
 
-    /** Usually adds a sibling, and sometimes replaces all. */
+    /** Usually adds a sibling, and sometimes replaces all siblings. */
     private static StoredRecord nextVersion(
             @Nullable StoredRecord record, int step, SplittableRandom random) {
         Siblings before = record == null ? Siblings.NONE : record.siblings();
@@ -228,7 +233,7 @@ final class MemtableTest {
             live += record == null ? 0 : 1;
         }
         assertThat(buffers.recordCount()).isEqualTo(live);
-        assertThat(overlays.get(recordKey("neither"))).isNull();
+        assertThat(overlays.get(recordKey("missing"))).isNull();
     }
 
     private static boolean exists(@Nullable Row row) {
@@ -239,9 +244,7 @@ final class MemtableTest {
         return new StoredRecord(Siblings.NONE, random.nextInt(1, 10), null, true);
     }
 
-    /**
-     * As a record's key, but with one hash for all, so that they stand in the order of the texts.
-     */
+    /** Builds a record key with a constant partition and hash, so that keys sort by their text. */
     private static byte[] recordKey(String text) {
         return (PARTITION_AND_HASH_PREFIX + text).getBytes(StandardCharsets.US_ASCII);
     }

@@ -22,13 +22,16 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Packed rows against a sorted map, and beside a reader. */
+/** Checks {@link PackedRows} against a sorted map, and with a concurrent reader. */
 final class PackedRowsTest {
 
     private static final int REPLACEMENTS = 200_000;
     private static final HexFormat HEX = HexFormat.of();
 
-    /** Keys of these are each other's prefixes, and differ in their signs and past eight bytes. */
+    /**
+     * A small alphabet, so that keys are often prefixes of each other, differ in the sign bit, or
+     * differ only after eight bytes.
+     */
     private static final byte[] KEY_ALPHABET = {0, 0, 0, 1, -1};
 
     private final PackedRows rows = new PackedRows(new RowArena(), new KeyedHash(1));
@@ -143,7 +146,7 @@ final class PackedRowsTest {
                     KeyedHash hash = new KeyedHash(seed);
                     for (IntFunction<byte[]> keys :
                             List.of(collidingStrings, PackedRowsTest::numberBytes)) {
-                        // By chance 63 % of the slots are met.
+                        // A uniformly random hash would use 63% of the slots.
                         assertThat(
                                         IntStream.range(0, 4096)
                                                 .map(i -> hash.of(keys.apply(i)) & 4095)

@@ -27,9 +27,9 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random updates of cells, drains, shutdowns and crashes, some in the middle of a sync, against
- * maps. Every answer is what the maps would give; after a crash there is what some prefix of the
- * updates has left, with all that were answered in it.
+ * Runs random updates of register rows, flushes, shutdowns and crashes (some during a sync) against
+ * an in-memory model. Every result must match the model. After a crash, the state must reflect a
+ * prefix of the updates that includes all acknowledged ones.
  */
 class RegisterRowModelTest {
 
@@ -47,10 +47,11 @@ class RegisterRowModelTest {
     }
 
     /**
-     * What all cells hold.
+     * The expected contents of all rows.
      *
-     * @param rows by name, the partitions' own as "own0" and "own1"
-     * @param listed the names of the keys that a listing shows
+     * @param rows the content for each key; the partition-wide rows are named "partition0" and
+     *     "partition1"
+     * @param listed the keys that appear in listings
      */
     private record Model(TreeMap<String, String> rows, TreeSet<String> listed) {
 
@@ -62,7 +63,7 @@ class RegisterRowModelTest {
             return rows.getOrDefault(name, MISSING);
         }
 
-        /** Makes a change, and returns the same one of real cells. */
+        /** Changes the model, and returns the equivalent change for the engine. */
         Consumer<RegisterRows> remove(Key key) {
             rows.remove(name(key));
             listed.remove(name(key));
@@ -90,7 +91,9 @@ class RegisterRowModelTest {
         private final SimulatedHarness shard;
         private final RegisterRowProbe probe;
 
-        /** What may be on disk: as of the last answer, and after each update since, by number. */
+        /**
+         * The states that may be on disk, by update number, from the last acknowledged update on.
+         */
         private final NavigableMap<Long, Model> possibleStates =
                 new TreeMap<>(Map.of(0L, new Model(new TreeMap<>(), new TreeSet<>())));
 
@@ -110,7 +113,7 @@ class RegisterRowModelTest {
                 }
                 if (random.nextInt(4) == 0) {
                     shard.restart();
-                    assertThat(possibleStates).as("updates that were not answered").hasSize(1);
+                    assertThat(possibleStates).as("updates that were not acknowledged").hasSize(1);
                 } else {
                     shard.crash();
                 }
@@ -133,7 +136,7 @@ class RegisterRowModelTest {
 
         private void update(Key key) {
             PartitionId partition = EngineHarness.PARTITIONER.of(key);
-            String partitionRowName = "own" + partition.value();
+            String partitionRowName = "partition" + partition.value();
             Model after = possibleStates.lastEntry().getValue().copy();
             List<String> before = List.of(after.get(partitionRowName), after.get(name(key)));
             String text = ++updateNumber + "x".repeat(random.nextInt(900));
@@ -158,7 +161,10 @@ class RegisterRowModelTest {
                             new VerifyingListener(before, updateNumber));
         }
 
-        /** Hears of an update, after which no earlier state may be found. */
+        /**
+         * Checks an update's result. Once the update is acknowledged, earlier states are no longer
+         * possible.
+         */
         private final class VerifyingListener implements RegisterUpdateListener<List<String>> {
 
             private final List<String> before;
@@ -181,7 +187,9 @@ class RegisterRowModelTest {
             }
         }
 
-        /** What is read, scanned and listed, which must agree. */
+        /**
+         * Reads the engine's state through scans and listings, and checks that point reads agree.
+         */
         private Model readEngineState() {
             Model recovered = new Model(new TreeMap<>(), new TreeSet<>());
             for (PartitionId partition : EngineHarness.PARTITIONER.all()) {
@@ -193,7 +201,7 @@ class RegisterRowModelTest {
             for (int i = 0; i < KEYS; i++) {
                 Key key = EngineProbe.key("k" + i);
                 List<String> read = probe.read(key);
-                String partitionRowName = "own" + EngineHarness.PARTITIONER.of(key).value();
+                String partitionRowName = "partition" + EngineHarness.PARTITIONER.of(key).value();
                 assertThat(read.getLast()).isEqualTo(recovered.get(name(key)));
                 if (!read.getFirst().equals(MISSING)) {
                     recovered.rows().put(partitionRowName, read.getFirst());

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Nobody hears of a cell before its sync, whatever the durability: seen in virtual time. */
+/**
+ * Checks, in virtual time, that a register row is never exposed before its sync, under any
+ * durability setting.
+ */
 class RegisterRowSyncTest {
 
     private static final Key KEY = EngineProbe.key("k");
@@ -36,7 +39,7 @@ class RegisterRowSyncTest {
         probe = new RegisterRowProbe(harness);
     }
 
-    /** Queues an ordinary write; the list gets the time at which it is acknowledged. */
+    /** Queues an ordinary write, and adds the time of its acknowledgement to the list. */
     private void write(List<Long> acknowledgementTimes) {
         Content content = new Content("a/b", new byte[9]);
         harness.engine()

@@ -25,7 +25,7 @@ final class RowArenaTest {
 
     private final RowArena arena = new RowArena();
 
-    /** Adds a row, and returns the array in which it has come to lie. */
+    /** Adds a row, and returns the array that stores it. */
     private byte[] addRowAndGetChunk(int valueBytes) {
         return Objects.requireNonNull(arena.value(arena.add(KEY, ByteBuffer.allocate(valueBytes))))
                 .array();

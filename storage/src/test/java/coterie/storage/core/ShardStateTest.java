@@ -13,7 +13,10 @@ final class ShardStateTest {
     private static final ShardState STATE =
             new ShardState(0x0123_4567_89AB_CDEFL, 258, true, 0x0304, true, 0x1122_3344_5566_7788L);
 
-    /** Format, checksum, incarnation, sequence, clean, commits, started empty, run. */
+    /**
+     * The fields are format, checksum, incarnation, sequence, isCleanShutdown, commitNumber,
+     * mayHaveLostData and runId.
+     */
     private static final String FORMAT_3 =
             "03"
                     + "37352411"
@@ -24,7 +27,7 @@ final class ShardStateTest {
                     + "01"
                     + "1122334455667788";
 
-    /** Without run. */
+    /** Like format 3, without runId. */
     private static final String FORMAT_2 =
             "02"
                     + "83ae0a38"

@@ -238,7 +238,6 @@ final class ShardTreesTest {
         assertThat(treeUpdater.view(TreeQuery.root(PARTITION, 1), 0).trusted()).isFalse();
     }
 
-    /** A key of another partition. */
     private static Key keyInOtherPartition() {
         int i = 0;
         while (PARTITIONER.of(EngineProbe.key("e" + i)).equals(PARTITION)) {

@@ -3,7 +3,10 @@ package coterie.storage.core;
 import coterie.storage.EngineHarness;
 import coterie.storage.RegisterRowContract;
 
-/** In async durability, where a crash may take back all but cells. */
+/**
+ * Runs {@link RegisterRowContract} with async durability. Even in that mode, acknowledged register
+ * rows (the state of strong keys) must survive a crash.
+ */
 class SimulatedAsyncRegisterRowContractTest extends RegisterRowContract {
 
     @Override

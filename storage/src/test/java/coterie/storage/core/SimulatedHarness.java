@@ -23,8 +23,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard in virtual time: a task of the mailbox runs when the test asks for it, and a sync takes 1
- * ms.
+ * Runs a shard in virtual time. Tasks run only when the test steps the simulation, and a sync takes
+ * 1 ms.
  */
 final class SimulatedHarness implements EngineHarness {
 
@@ -54,9 +54,9 @@ final class SimulatedHarness implements EngineHarness {
     }
 
     /**
-     * An empty shard.
+     * Creates an empty shard.
      *
-     * @param memtableBytes what may gather before it goes into the tables
+     * @param memtableBytes the size limit of the memtable
      */
     SimulatedHarness(Bounds bounds, Durability durability, long memtableBytes, long seed) {
         this.random = new SplittableRandom(seed);
@@ -94,7 +94,6 @@ final class SimulatedHarness implements EngineHarness {
         return disk;
     }
 
-    /** Soon the tables take over what is in the log. */
     void requestFlush() {
         shard.requestFlush();
     }
@@ -103,7 +102,7 @@ final class SimulatedHarness implements EngineHarness {
         return time.nanos();
     }
 
-    /** Runs the next task, the clock going on to it. Returns whether there was one. */
+    /** Runs the next task, advancing the clock if necessary. Returns false if no task is left. */
     boolean step() {
         onMailbox = true;
         try {
@@ -126,7 +125,7 @@ final class SimulatedHarness implements EngineHarness {
     public void runUntil(BooleanSupplier condition) {
         for (int steps = 0; !condition.getAsBoolean(); steps++) {
             if (!step() || steps > MAX_STEPS) {
-                fail("nothing more happens");
+                fail("the condition was never met");
             }
         }
     }
@@ -154,7 +153,7 @@ final class SimulatedHarness implements EngineHarness {
         runUntil(() -> closed[0]);
     }
 
-    /** Opens it again. */
+    /** Reopens the engine after {@link #shutDown}. */
     void start() {
         shard = open();
     }
@@ -166,7 +165,7 @@ final class SimulatedHarness implements EngineHarness {
     }
 
     private void corruptRow(ShardTable table, Output key) {
-        restart(); // so that a table holds it, not the log alone
+        restart(); // flushes the row from the log to its table
         assertThat(disk.corrupt(table, key.toBytes())).isTrue();
     }
 

@@ -34,7 +34,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** When things become durable, and what a crash leaves of them: seen in virtual time. */
+/** Tests, in virtual time, when updates become durable and which of them survive a crash. */
 class SimulatedShardTest {
 
     private static final Key KEY = EngineProbe.key("k");
@@ -57,7 +57,7 @@ class SimulatedShardTest {
                         new UpdateListener() {
                             @Override
                             public void onApplied(Change change) {
-                                events.add(name + " merged at " + harness.nanos());
+                                events.add(name + " applied at " + harness.nanos());
                             }
 
                             @Override
@@ -87,10 +87,10 @@ class SimulatedShardTest {
         awaitEvents(6);
         assertThat(events)
                 .containsExactly(
-                        "a merged at 0",
+                        "a applied at 0",
                         "a Durable at " + SYNC_NANOS,
-                        "b merged at " + SYNC_NANOS,
-                        "c merged at " + SYNC_NANOS,
+                        "b applied at " + SYNC_NANOS,
+                        "c applied at " + SYNC_NANOS,
                         "b Durable at " + 2 * SYNC_NANOS,
                         "c Durable at " + 2 * SYNC_NANOS);
         assertThat(harness.engine().statistics().commits()).isEqualTo(2);
@@ -111,7 +111,7 @@ class SimulatedShardTest {
         awaitEvents(1);
         harness.crash();
         while (harness.step()) {}
-        assertThat(events).containsExactly("a merged at 0");
+        assertThat(events).containsExactly("a applied at 0");
     }
 
     @Test
@@ -135,14 +135,15 @@ class SimulatedShardTest {
         harness.disk().failSync(true, () -> events.add("failed"));
         send("a", KEY, write("a"));
         awaitEvents(3);
-        assertThat(events).containsExactly("a merged at 0", "failed", "a Durable at " + SYNC_NANOS);
+        assertThat(events)
+                .containsExactly("a applied at 0", "failed", "a Durable at " + SYNC_NANOS);
         harness.crash();
         assertThat(read().values()).hasSize(1);
     }
 
     /**
-     * A dot of another life makes the shard take a new incarnation, under which the next write of
-     * the same group is shown before anything of it is on disk.
+     * Merging a local dot that the shard never issued makes it take a new incarnation. The next
+     * write in the same group exposes that incarnation before it is on disk.
      */
     @Test
     void incarnationExposedBeforeACrashIsNeverReused() {
@@ -154,7 +155,7 @@ class SimulatedShardTest {
                     Siblings.NONE.write(
                             CausalContext.EMPTY,
                             new Sibling(unissuedDot, 0, new Content("a/b", new byte[1])));
-            send("forgotten", OTHER_KEY, new Merge(new ReplicatedRecord(lostWrite, 3), false));
+            send("lost write", OTHER_KEY, new Merge(new ReplicatedRecord(lostWrite, 3), false));
             List<Change> appliedChanges = new ArrayList<>();
             harness.engine()
                     .update(

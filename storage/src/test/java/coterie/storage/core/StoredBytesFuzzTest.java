@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a disk may give back. Most checksums are made right again, so that the damage gets past
- * them.
+ * Fuzzes the decoders of on-disk data. Most checksums are recomputed after mutation, so that the
+ * corrupt bytes reach the decoding logic.
  */
 @Tag("fuzzing")
 class StoredBytesFuzzTest {

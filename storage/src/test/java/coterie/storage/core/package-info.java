@@ -1,4 +1,4 @@
-/** Tests of the storage engine's parts. Those of the whole engine are in the simulator module. */
+/** Tests of the storage engine and its parts, on a simulated disk and in virtual time. */
 @NullMarked
 package coterie.storage.core;
 

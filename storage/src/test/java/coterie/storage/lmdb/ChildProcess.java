@@ -13,10 +13,13 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/** Another JVM that runs a main class of the tests, and is talked to in lines. */
+/**
+ * A child JVM that runs a test's main class, and communicates in lines over standard input and
+ * output.
+ */
 final class ChildProcess implements AutoCloseable {
 
-    /** After which a test gives up on a child; nothing is measured by it. */
+    /** Guards against a hung child. No test asserts on this duration. */
     private static final long TIMEOUT_SECONDS = 60;
 
     private final Process process;
@@ -54,7 +57,10 @@ final class ChildProcess implements AutoCloseable {
         Thread.ofPlatform().daemon().name("child-log").start(this::relayLog);
     }
 
-    /** An inherited standard error would be printed for passing tests too. */
+    /**
+     * Copies the child's standard error, because an inherited stream would be printed for passing
+     * tests too.
+     */
     private void relayLog() {
         try (InputStream log = process.getErrorStream()) {
             log.transferTo(System.err);
@@ -93,23 +99,21 @@ final class ChildProcess implements AutoCloseable {
         notifyAll();
     }
 
-    /** Sends a line. */
     void send(String line) throws IOException {
         input.write(line + "\n");
         input.flush();
     }
 
-    /** All whole lines so far. */
+    /** The complete output lines so far. */
     synchronized List<String> lines() {
         return List.copyOf(lines);
     }
 
-    /** How many whole lines there are so far. */
     synchronized int lineCount() {
         return lines.size();
     }
 
-    /** Waits for a line, also one that has come before. */
+    /** Waits for a matching output line, which may already have arrived. */
     synchronized String await(Predicate<String> condition) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         for (int index = 0; ; ) {
@@ -120,35 +124,37 @@ final class ChildProcess implements AutoCloseable {
             }
             long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
             if (atEnd || remainingMillis <= 0) {
-                throw new AssertionError("the line did not come; the child said " + lines);
+                throw new AssertionError("no matching line; the child printed " + lines);
             }
             wait(remainingMillis);
         }
     }
 
-    /** Waits until so many lines have come, or the child has ended. */
+    /** Waits until the given number of lines has arrived, or the child has exited. */
     synchronized void awaitLineCount(int count) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (lines.size() < count && !atEnd) {
             long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
             if (remainingMillis <= 0) {
-                throw new AssertionError("only " + lines.size() + " of " + count + " lines came");
+                throw new AssertionError(
+                        "only " + lines.size() + " of " + count + " lines arrived");
             }
             wait(remainingMillis);
         }
     }
 
-    /** Kills it as {@code kill -9} does, and waits for the last of its output. */
+    /** Kills the child as {@code kill -9} does, and waits for its remaining output. */
     void kill() throws InterruptedException {
         process.toHandle()
-                .destroyForcibly(); // Process's own method would close the pipe before it is read
+                .destroyForcibly(); // Process.destroyForcibly would close the pipe before it is
+                                    // read
         process.waitFor();
         reader.join();
     }
 
-    /** Waits for its end. */
+    /** Returns the exit code. */
     int awaitExit() throws InterruptedException {
-        assert process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) : "the child goes on";
+        assert process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) : "the child is still running";
         reader.join();
         return process.exitValue();
     }

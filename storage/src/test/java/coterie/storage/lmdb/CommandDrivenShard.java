@@ -17,9 +17,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The main class of a child process: one shard that is told what to do in lines. All that it prints
- * goes through the shard's mailbox, so that the order of its lines is the order in which a server
- * would have answered.
+ * The main class of a child process that runs one shard and reads commands from standard input.
+ * Results are printed from the shard's mailbox, so they appear in the order in which a server would
+ * respond.
  */
 final class CommandDrivenShard {
 

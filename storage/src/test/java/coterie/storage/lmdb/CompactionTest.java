@@ -25,7 +25,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A compaction of tables that change between its steps, compared with a model. */
+/**
+ * Compacts tables while they are being modified, and compares the result with an in-memory model.
+ */
 final class CompactionTest {
 
     private static final StorageSettings SETTINGS = StorageSettings.defaults(1).withReserveBytes(0);

@@ -40,7 +40,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who reads while groups are synced, frozen and committed misses nothing that was there before. */
+/**
+ * Checks that concurrent readers miss no earlier write while writes are synced and memtables are
+ * flushed.
+ */
 final class ConcurrentReadsTest {
 
     private static final StorageSettings SETTINGS = StorageSettings.defaults(1).withReserveBytes(0);
@@ -113,7 +116,9 @@ final class ConcurrentReadsTest {
         return reads;
     }
 
-    /** Each key is kept as a hint, taken over into the own record, and then dropped as a hint. */
+    /**
+     * Each key is stored as a hint and merged into the local record, and then the hint is removed.
+     */
     @Test
     void valueStaysVisibleWhileMovingFromHintToLocalRecord() throws Exception {
         NodeId target = new NodeId("n2");

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A process that writes is killed and started again on the same directory, over and over. */
+/**
+ * Repeatedly kills a writing process and restarts it on the same directory, and checks which writes
+ * it recovers.
+ */
 final class CrashTest {
 
     private static final long SEED = 20_261_121;
@@ -33,8 +36,7 @@ final class CrashTest {
     @TempDir Path directory;
 
     /**
-     * A write whose acknowledgement was seen, by which shard, after how many commits since its
-     * start.
+     * An acknowledged write, with its shard and that shard's number of commits since it started.
      */
     private record AcknowledgedWrite(String shard, String key, Dot dot, long commits) {}
 
@@ -42,7 +44,7 @@ final class CrashTest {
     private final Set<Dot> issuedDots = new HashSet<>();
     private final Set<String> incarnations = new HashSet<>();
 
-    /** Every acknowledged write that was found at some start, and must be from then on. */
+    /** Acknowledged writes that have survived a restart, and must survive all later restarts. */
     private final List<AcknowledgedWrite> recoveredWrites = new ArrayList<>();
 
     /** The acknowledged writes of the process that was killed last. */
@@ -110,9 +112,7 @@ final class CrashTest {
             }
         }
         assertThat(hints).as("hints").isNotEmpty();
-        assertThat(recoveredWrites.size())
-                .as("acknowledged writes in all")
-                .isGreaterThan(10 * rounds);
+        assertThat(recoveredWrites.size()).as("total recovered writes").isGreaterThan(10 * rounds);
         System.getLogger(CrashTest.class.getName())
                 .log(
                         System.Logger.Level.INFO,
@@ -128,11 +128,11 @@ final class CrashTest {
         for (String line : lines) {
             String[] words = line.split(" ", -1);
             switch (words[0]) {
-                case "covers" ->
+                case "supersedes" ->
                         supersededByKey.merge(words[1], context(words[2]), CausalContext::join);
-                case "shown" ->
+                case "issued" ->
                         assertThat(issuedDots.add(dot(words[2])))
-                                .as("a dot issued once: " + line)
+                                .as("dot must not be reissued: " + line)
                                 .isTrue();
                 case "durable" -> {
                     long commits = Long.parseLong(words[2]);
@@ -184,7 +184,7 @@ final class CrashTest {
         }
     }
 
-    /** A write and the hint that is kept beside it are there together, or neither is. */
+    /** A write and its hint must be recovered together or not at all. */
     private void checkHints() {
         for (Map.Entry<String, Siblings> hint : hints.entrySet()) {
             CausalContext local = records.getOrDefault(hint.getKey(), Siblings.NONE).context();

@@ -48,13 +48,14 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The main class of a child process that is to be killed: says what its directory holds, then
- * writes until its end, and says of every write what it covers before it asks for it, when its dot
- * is shown, and when it is acknowledged.
+ * The main class of a child process that the test kills. It prints the contents of its directory,
+ * and then writes indefinitely. For each write it prints the context before submitting it ({@code
+ * supersedes}), the dot once it is assigned ({@code issued}), and the acknowledgement ({@code
+ * durable}).
  *
- * <p>Lines: {@code incarnation SHARD ID SEQUENCE}, {@code held KEY SIBLINGS}, {@code hint KEY
- * SIBLINGS}, {@code ready}, then {@code covers KEY CONTEXT}, {@code shown KEY SIBLING}, {@code
- * durable SHARD COMMITS KEY SIBLING}; the last words are hexadecimal.
+ * <p>Lines: {@code incarnation SHARD ID SEQUENCE}, {@code record KEY SIBLINGS}, {@code hint KEY
+ * SIBLINGS}, {@code ready}, then {@code supersedes KEY CONTEXT}, {@code issued KEY DOT}, {@code
+ * durable SHARD COMMITS KEY DOT}. Siblings, contexts and dots are hex-encoded.
  */
 final class CrashingWriter {
 
@@ -62,7 +63,7 @@ final class CrashingWriter {
     private static final int KEYS = 40;
     private static final int CONCURRENT_WRITES = 16;
 
-    /** So little that LMDB takes something over every few groups. */
+    /** Small enough to cause a flush to LMDB every few commits. */
     private static final long MEMTABLE_BYTES = 50_000;
 
     private final Engine engine;
@@ -142,7 +143,7 @@ final class CrashingWriter {
                     page.entries()
                             .forEach(entry ->
                                     print(
-                                            "held "
+                                            "record "
                                                     + entry.key()
                                                     + " "
                                                     + hex(entry.lookup().siblings())));
@@ -165,7 +166,7 @@ final class CrashingWriter {
         printed.await();
     }
 
-    /** Whether all writes of the key that are coordinated keep a hint beside it. */
+    /** Whether every coordinated write of the key also stores a hint. */
     static boolean isHinted(String key) {
         return key.charAt(key.length() - 1) % 2 == 0;
     }
@@ -189,7 +190,7 @@ final class CrashingWriter {
         int choice = random.nextInt(100);
         Siblings siblings = current.siblings();
         CausalContext context = choice < 20 ? CausalContext.EMPTY : siblings.context();
-        print("covers " + key + " " + hex(context));
+        print("supersedes " + key + " " + hex(context));
         Update update;
         Dot remoteDot = null;
         if (choice < 80) {
@@ -217,7 +218,7 @@ final class CrashingWriter {
                     @Override
                     public void onApplied(Change change) {
                         if (remoteDot == null) {
-                            print("shown " + key + " " + dotOf(change));
+                            print("issued " + key + " " + dotOf(change));
                         }
                     }
 
@@ -253,7 +254,7 @@ final class CrashingWriter {
         engine.update(steps);
     }
 
-    /** The write's own dot: of all that the incarnation has issued, the record's last. */
+    /** The write's dot, which is the record's highest dot of this incarnation. */
     private String dotOf(Change change) {
         return hex(
                 ((Change.Store) change)

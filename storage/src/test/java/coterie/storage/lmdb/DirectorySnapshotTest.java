@@ -23,9 +23,7 @@ class DirectorySnapshotTest {
     private static final ClusterId CLUSTER = new ClusterId("00000000000000aa");
     private static final NodeId NODE = new NodeId("n1");
 
-    /**
-     * The rows of a shard of incarnation 7 that was shut down in order and had forgotten nothing.
-     */
+    /** The backup of a shard with incarnation 7 that was shut down cleanly and had lost no data. */
     private static byte[] shardBackup() {
         byte[] state =
                 ByteBuffer.allocate(34)

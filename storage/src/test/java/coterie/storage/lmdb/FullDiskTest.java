@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The engine on a real file system that is really full: a small one in memory, where the test may
- * mount it.
+ * Tests the engine on a real, full file system: a small tmpfs. Skipped if the user may not mount
+ * one.
  */
 final class FullDiskTest {
 
@@ -71,7 +71,7 @@ final class FullDiskTest {
                 return i;
             }
             assertThat(outcome)
-                    .as("a write either fits or is refused")
+                    .as("a write is either durable or rejected as FULL")
                     .isInstanceOf(UpdateOutcome.Durable.class);
         }
     }

@@ -7,7 +7,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.io.TempDir;
 
-/** In async durability, with an interval so long that everything is read from the overlay. */
+/**
+ * Runs the read contract with async durability, and a sync interval so long that all reads come
+ * from the memtable.
+ */
 final class LmdbAsyncReadContractTest extends StorageReadContract {
 
     @TempDir Path directory;

@@ -88,7 +88,7 @@ final class LmdbHarness implements EngineHarness {
             try {
                 Runnable task =
                         postedTasks.poll(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-                assertThat(task).as("nothing more happens").isNotNull();
+                assertThat(task).as("a mailbox task before the timeout").isNotNull();
                 onMailbox = true;
                 task.run();
             } catch (InterruptedException e) {
@@ -124,14 +124,14 @@ final class LmdbHarness implements EngineHarness {
     @Override
     public void crash() {
         if (settings.durability() == Durability.ASYNC) {
-            restart(); // it may forget what is not synced, and the contract does not
+            restart(); // async mode may lose unsynced writes, which the contract does not allow
         }
         shard.simulateCrash();
         postedTasks.clear();
         shard = open();
     }
 
-    /** So that a table of LMDB holds it, not the log alone. */
+    /** Restarts the shard, which moves all logged writes into LMDB. */
     private void flushToLmdb() {
         restart();
     }

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the shard does when its map, its queue or its state is not as it should be. */
+/**
+ * Tests a shard whose LMDB memory map is too small, whose queue is full, or whose stored state is
+ * corrupt.
+ */
 final class LmdbShardLimitsTest {
 
     private static final StorageSettings SETTINGS = StorageSettings.defaults(1).withReserveBytes(0);
@@ -74,19 +77,19 @@ final class LmdbShardLimitsTest {
 
             assertThat(wrongReads).hasValue(0);
             while (store.engine.statistics().mapBytes() < 32 << 20) {
-                // What is durable may still be on its way from the log.
+                // Durable writes may not have been flushed from the log yet.
                 Thread.onSpinWait();
             }
             for (int i = 0; i < 1_000; i++) {
                 assertThat(sizeOf(store.read(LmdbTestStore.key("k" + i)))).isEqualTo(VALUE_BYTES);
             }
             assertThat(store.engine.incarnation())
-                    .as("a map found too small before anything was shown forgets nothing")
+                    .as("growing the map loses no data, so the incarnation is kept")
                     .isEqualTo(incarnation);
         }
     }
 
-    /** LMDB looks into its map for that, which is elsewhere once it has grown. */
+    /** LMDB reads the file's end from its memory map, which moves when it is resized. */
     @Test
     void endBytesIsReadableWhileMapIsResized() throws Exception {
         try (LmdbTables tables = LmdbTables.open(directory, SETTINGS)) {

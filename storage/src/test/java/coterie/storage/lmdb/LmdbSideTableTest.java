@@ -35,7 +35,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What of the side tables is LMDB's own: async durability, and a damaged state. */
+/**
+ * Tests side-table behaviour that the shared contracts do not cover: async durability, and a
+ * corrupt shard state.
+ */
 final class LmdbSideTableTest {
 
     private static final StorageSettings SETTINGS = StorageSettings.defaults(1).withReserveBytes(0);

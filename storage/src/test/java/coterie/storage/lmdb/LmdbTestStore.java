@@ -27,7 +27,9 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** One open shard with a mailbox of its own, asked and answered in turn. */
+/**
+ * An open LMDB shard with its own mailbox thread, and blocking wrappers for its asynchronous API.
+ */
 final class LmdbTestStore implements AutoCloseable {
 
     static final Partitioner PARTITIONER = new Partitioner(8);
@@ -62,7 +64,7 @@ final class LmdbTestStore implements AutoCloseable {
         return new CoordinatedWrite(context, value, 1_000, 3, LIMITS);
     }
 
-    /** One that supersedes whatever is there, seen or not. */
+    /** A write that replaces all siblings, without needing a context. */
     static CoordinatedWrite replace(Value value) {
         return new CoordinatedWrite(null, value, 1_000, 3, LIMITS, true);
     }
@@ -106,12 +108,12 @@ final class LmdbTestStore implements AutoCloseable {
         return result.join();
     }
 
-    /** Waits until LMDB holds all that is acknowledged. */
+    /** Waits until all acknowledged writes are in LMDB. */
     void flush() {
         EngineInternals.flushAndWait(engine);
     }
 
-    /** Shuts the shard down in order. */
+    /** Shuts the shard down cleanly. */
     @Override
     public void close() {
         CompletableFuture<Boolean> closed = new CompletableFuture<>();

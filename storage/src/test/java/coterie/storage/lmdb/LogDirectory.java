@@ -3,7 +3,7 @@ package coterie.storage.lmdb;
 import coterie.storage.log.SegmentStore;
 import java.nio.file.Path;
 
-/** The segments of a log in files, for tests of the log itself. */
+/** Gives the commit log's tests access to file-backed segments. */
 public final class LogDirectory {
 
     public static final long SEGMENT_BYTES = SegmentFile.DEFAULT_SEGMENT_BYTES;

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What may gather in the log and in memory before LMDB has taken it over. */
+/** Tests the limits on unflushed data in the commit log and in memory. */
 final class LogLimitsTest {
 
     private static final long MEMTABLE_BYTES = 1 << 20;
@@ -64,8 +64,8 @@ final class LogLimitsTest {
     }
 
     /**
-     * LMDB takes over the first part when it is four fifths of the bound or more, and then all
-     * waits.
+     * The first memtable starts flushing at 80% of the limit or more. Writes block when the second
+     * memtable is full.
      */
     private static long minBytesBeforeWritesBlock(long memtableBytes) {
         return memtableBytes * 4 / 5 + memtableBytes;
@@ -104,10 +104,7 @@ final class LogLimitsTest {
         }
     }
 
-    /**
-     * The directory is copied while LMDB has not taken anything over: as a killed process leaves
-     * it.
-     */
+    /** Simulates a crash by copying the directory while the flush is blocked. */
     @Test
     void writesBeingFlushedAreStillRecoverableFromLog() throws Exception {
         CountDownLatch flushLatch = new CountDownLatch(1);

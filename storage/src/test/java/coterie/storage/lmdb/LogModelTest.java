@@ -39,8 +39,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Random writes, deletes and drains into LMDB, crashes and shutdowns, against a map. Whatever was
- * acknowledged is there; whatever is read, scanned, listed and counted by the trees is the same.
+ * Compares random writes, deletes, flushes, crashes and shutdowns with an in-memory map. Every
+ * acknowledged write must survive, and reads, scans, listings and Merkle trees must agree.
  */
 final class LogModelTest {
 
@@ -74,7 +74,7 @@ final class LogModelTest {
                 LmdbTestStore store = new LmdbTestStore(path, SETTINGS, random);
                 store.engine.keepIncarnation();
                 assertThat(incarnations.add(store.engine.incarnation()))
-                        .as("a new incarnation, if and only if the last one may have forgotten")
+                        .as("a new incarnation, if and only if the last run crashed")
                         .isEqualTo(crashed);
                 assertMatchesModel(store);
                 for (int step = 0; step < STEPS; step++) {
@@ -109,7 +109,10 @@ final class LogModelTest {
             outcomes.forEach(CompletableFuture::join);
         }
 
-        /** Supersedes all that is there: updates are applied in the order in which they come. */
+        /**
+         * Replaces all siblings. The model can be updated immediately, because updates are applied
+         * in submission order.
+         */
         private CompletableFuture<?> write(LmdbTestStore store, String name) {
             CompletableFuture<UpdateOutcome> outcome;
             if (random.nextInt(4) == 0) {
@@ -129,7 +132,7 @@ final class LogModelTest {
                     result -> assertThat(result).isInstanceOf(UpdateOutcome.Durable.class));
         }
 
-        /** What a crash may leave behind the last entry: the beginning of one, or of anything. */
+        /** Writes partial or corrupt entries after the last entry, as a crash might. */
         private void addTornLogEntries() throws IOException {
             List<Path> segments;
             try (Stream<Path> files = Files.list(path)) {
@@ -183,7 +186,7 @@ final class LogModelTest {
                     map.merge(
                             name,
                             new String(content.bytes(), StandardCharsets.UTF_8),
-                            (first, second) -> first + " beside " + second);
+                            (first, second) -> first + " and " + second);
                 }
             }
         }

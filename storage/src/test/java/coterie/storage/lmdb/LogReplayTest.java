@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a start makes of a commit log, be it whole, cut short or damaged. */
+/** Tests recovery from an intact, torn or corrupt commit log. */
 final class LogReplayTest {
 
     private static final StorageSettings SETTINGS = StorageSettings.defaults(1).withReserveBytes(0);
@@ -84,7 +84,7 @@ final class LogReplayTest {
         Files.write(copyDirectory().resolve(LOG), bytes);
     }
 
-    /** Three writes, of which the last takes up one page of the log from here on. */
+    /** Returns the log offset of the third write. Each write takes one page. */
     private int writeThreeKeysAndCrash() throws IOException {
         LmdbTestStore store = open(shardDirectory());
         put(store, "apple");
@@ -157,7 +157,7 @@ final class LogReplayTest {
         LmdbTestStore corrupted = open(copyDirectory());
         assertThat(corrupted.engine.mayHaveLostData()).isTrue();
         assertThat(putPartitionRow(corrupted))
-                .as("what was left of it")
+                .as("partition row after data loss")
                 .isEqualTo(RegisterRow.Missing.MISSING);
         assertThat(corrupted.engine.statistics().corruptRecords()).isEqualTo(1);
         assertThat(hasKey(corrupted, "apple")).isTrue();
@@ -166,7 +166,9 @@ final class LogReplayTest {
         put(corrupted, "cherry");
         corrupted.shard.simulateCrash();
         try (LmdbTestStore reopened = open(copyDirectory())) {
-            assertThat(reopened.engine.mayHaveLostData()).as("until it is acknowledged").isTrue();
+            assertThat(reopened.engine.mayHaveLostData())
+                    .as("the flag stays set until it is acknowledged")
+                    .isTrue();
             assertThat(hasKey(reopened, "cherry")).isTrue();
         }
     }
@@ -191,7 +193,7 @@ final class LogReplayTest {
         try (LmdbTestStore store = open(shardDirectory())) {
             assertThat(store.engine.mayHaveLostData()).isTrue();
             assertThat(putPartitionRow(store))
-                    .as("what was left of it")
+                    .as("partition row after data loss")
                     .isEqualTo(RegisterRow.Missing.MISSING);
             assertThat(hasKey(store, "apple")).isTrue();
             assertThat(hasKey(store, "plum")).isTrue();
@@ -253,7 +255,7 @@ final class LogReplayTest {
         }
     }
 
-    /** Writes a partition's own cell, and returns what it held before. */
+    /** Writes a partition's row in the register table, and returns its previous contents. */
     private static RegisterRow putPartitionRow(LmdbTestStore store) {
         CompletableFuture<RegisterRow> before = new CompletableFuture<>();
         RegisterRowUpdate<RegisterRow> put =

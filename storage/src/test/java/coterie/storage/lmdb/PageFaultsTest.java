@@ -27,7 +27,7 @@ class PageFaultsTest {
 
     @TempDir Path directory;
 
-    // What is loaded between two requests might come from the disk as well, so it is little.
+    // Little code runs between two checks, because loading code could cause page faults too.
 
     @Test
     void readingUncachedPageCountsAsFault() throws Throwable {
@@ -37,8 +37,10 @@ class PageFaultsTest {
         boolean faultedAfter = PageFaults.hasFaultedSinceLastCheck();
         byte second = mapped.get(BYTES / 2);
         boolean faultedOnSecondRead = PageFaults.hasFaultedSinceLastCheck();
-        assertThat(faultedAfter).as("the first time, after %s", faultedBefore).isTrue();
-        assertThat(faultedOnSecondRead).as("the second time").isFalse();
+        assertThat(faultedAfter)
+                .as("fault on the first read (earlier fault: %s)", faultedBefore)
+                .isTrue();
+        assertThat(faultedOnSecondRead).as("fault on the second read").isFalse();
         assertThat(first).isEqualTo(second).isEqualTo((byte) 1);
     }
 
@@ -50,7 +52,9 @@ class PageFaultsTest {
         other.start();
         other.join();
         boolean faultedAfter = PageFaults.hasFaultedSinceLastCheck();
-        assertThat(faultedAfter).as("meanwhile, after %s", faultedBefore).isFalse();
+        assertThat(faultedAfter)
+                .as("fault on this thread (earlier fault: %s)", faultedBefore)
+                .isFalse();
     }
 
     private MappedByteBuffer mapUncachedFile() throws Throwable {
@@ -67,7 +71,7 @@ class PageFaultsTest {
         }
     }
 
-    /** What is on the disk already need not be kept. */
+    /** The file must be synced first, because the kernel evicts only clean pages. */
     private static void evictFromPageCache(Path file) throws Throwable {
         try (Arena arena = Arena.ofConfined()) {
             int descriptor =
@@ -90,7 +94,7 @@ class PageFaultsTest {
         }
     }
 
-    @SuppressWarnings("restricted") // the build grants native access to all, for LMDB
+    @SuppressWarnings("restricted") // the build already enables native access for LMDB
     private static MethodHandle function(String name, ValueLayout... parameters) {
         Linker linker = Linker.nativeLinker();
         MemorySegment function = linker.defaultLookup().find(name).orElseThrow();

@@ -16,7 +16,7 @@ final class StorageErrorsTest {
 
     private static final Path FULL = Path.of("/dev/full");
 
-    /** Whatever language the system speaks, it says the same here as of a full disk. */
+    /** In every locale, /dev/full gives the same error message as a full disk. */
     @Test
     void fullDiskIsRecognizedBySystemErrorMessage() {
         assumeTrue(Files.exists(FULL), "this system has no /dev/full");

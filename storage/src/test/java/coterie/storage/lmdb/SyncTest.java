@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The engine over a disk that waits or fails when the test says so: a library between LMDB and the
- * kernel.
+ * Tests the engine with syncs that block or fail on demand. A preloaded C library intercepts the
+ * system calls.
  */
 @Tag("ci")
 final class SyncTest {
@@ -31,9 +31,7 @@ final class SyncTest {
     private ChildProcess start() throws IOException, InterruptedException {
         Path library = directory.resolve("disk.so");
         if (!Files.exists(library)) {
-            assumeTrue(
-                    hasCompiler(),
-                    "gcc is missing, so the disk cannot be put under the test's control");
+            assumeTrue(hasCompiler(), "gcc is missing, so disk faults cannot be injected");
             Path source = directory.resolve("disk.c");
             try (InputStream text = SyncTest.class.getResourceAsStream("disk.c")) {
                 Files.copy(Objects.requireNonNull(text), source);
@@ -63,7 +61,7 @@ final class SyncTest {
                         directory.resolve("shard").toString(),
                         "0");
         child.await("ready"::equals);
-        child.send("put plum warm"); // the log's first segment is made with it
+        child.send("put plum warm"); // creates the log's first segment
         child.await("durable warm"::equals);
         return child;
     }
@@ -100,7 +98,7 @@ final class SyncTest {
             assertThat(child.lines()).doesNotContain("durable red");
             child.send("read apple");
             assertThat(child.await(line -> line.startsWith("holds apple")))
-                    .as("a reader sees nothing that a crash could still take back")
+                    .as("an unsynced write is not visible")
                     .isEqualTo("holds apple ");
 
             Files.delete(controlDirectory().resolve("hold-data"));

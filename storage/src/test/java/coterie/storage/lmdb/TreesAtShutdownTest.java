@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The trees are stored by the last commit of all, in a map that has no room left for them. */
+/** Tests that a shutdown saves the Merkle trees even if LMDB's memory map is full. */
 final class TreesAtShutdownTest {
 
     private static final int KEYS = 1_000;
@@ -33,13 +33,13 @@ final class TreesAtShutdownTest {
         try (LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, new Random(1))) {
             writeAll(store);
             rootsBefore = roots(store);
-            // The map is made as small as it can be, with no room but for what is there.
+            // Shrinks the map to the size of the existing data.
             store.shard.tables().growMap(1);
             usedBytes = Files.size(directory.resolve("data.mdb"));
         }
 
         assertThat(Files.size(directory.resolve("data.mdb")))
-                .as("the trees are beyond the end of the map as it was")
+                .as("file size after saving the trees")
                 .isGreaterThan(usedBytes);
         try (LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, new Random(2))) {
             assertThat(store.engine.statistics().keys()).isEqualTo(KEYS);
@@ -48,7 +48,7 @@ final class TreesAtShutdownTest {
         }
     }
 
-    /** All in one commit, so that no page is free afterwards. */
+    /** Writes all keys in one commit, so that no free pages remain. */
     private static void writeAll(LmdbTestStore store) {
         List<CompletableFuture<UpdateOutcome>> outcomes = new ArrayList<>();
         EngineInternals.runWithQueueLocked(

@@ -129,7 +129,9 @@ final class CommitLogTest {
             LogTail tail = tail(RUN_ID, 0);
             assertThat(tail.entryNumbers()).as("byte %d", offset).containsExactly(1L, 3L);
             assertThat(tail.hasGap()).as("byte %d", offset).isTrue();
-            assertThat(tail(RUN_ID, 2).hasGap()).as("nobody needs it any more").isFalse();
+            assertThat(tail(RUN_ID, 2).hasGap())
+                    .as("the corrupt entry precedes the tail")
+                    .isFalse();
         }
     }
 
@@ -221,9 +223,7 @@ final class CommitLogTest {
         try (CommitLog log = open(RUN_ID)) {
             append(log, 1, value);
         }
-        assertThat(tail(RUN_ID, 0).entryNumbers())
-                .as("inside one that is whole")
-                .containsExactly(1L);
+        assertThat(tail(RUN_ID, 0).entryNumbers()).as("only the outer entry").containsExactly(1L);
     }
 
     @Test

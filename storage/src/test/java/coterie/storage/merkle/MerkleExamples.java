@@ -17,7 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator.SplittableGenerator;
 
-/** Versions and keys at random, near enough to each other that some are equal. */
+/**
+ * Keys and random versions for Merkle tree tests. The versions come from a small space, so that
+ * some are equal.
+ */
 final class MerkleExamples {
 
     /** Small trees: 256 leaves in each of 512 partitions. */
@@ -25,7 +28,7 @@ final class MerkleExamples {
 
     static final PartitionId PARTITION = PartitionId.of(3);
 
-    /** Keys of one partition, some to each of its leaves. */
+    /** Keys of {@link #PARTITION}, spread over its leaves. */
     static final List<Key> KEYS = keys();
 
     /** Larger trees: 4,096 leaves in each of two partitions. */
@@ -39,7 +42,6 @@ final class MerkleExamples {
         return keys(SHALLOW_SHAPE, PARTITION, 300);
     }
 
-    /** So many keys of the first of two partitions. */
     static List<Key> keysOfFirstPartition(int count) {
         return keys(DEEP_SHAPE, FIRST_PARTITION, count);
     }
@@ -55,7 +57,7 @@ final class MerkleExamples {
         return List.copyOf(keys);
     }
 
-    /** Siblings of few actors and small counters. */
+    /** Generates siblings with few actors and small counters. */
     static Gen<Siblings> siblings() {
         return random -> {
             List<Dot> vector = dots(random, 1, 2);
@@ -86,7 +88,7 @@ final class MerkleExamples {
                 : new Content("text/plain", new byte[] {(byte) random.nextInt(2)});
     }
 
-    /** What some record of the key counts for. */
+    /** The tree contribution of a random record of the key. */
     static TreeContribution randomContribution(Key key, SplittableGenerator random) {
         return TreeContribution.of(key, siblings().generate(random), random.nextInt(1, 4));
     }

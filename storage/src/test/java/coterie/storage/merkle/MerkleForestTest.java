@@ -24,7 +24,7 @@ class MerkleForestTest {
 
     private static final int LEAVES = SHALLOW_SHAPE.leafCount();
 
-    /** A store of versions and its forest, which hears of every change. */
+    /** An in-memory set of records, and a forest to which every change is applied. */
     private static final class Model {
         private final Map<Key, TreeContribution> records = new TreeMap<>();
         private final MerkleForest forest = new MerkleForest(SHALLOW_SHAPE, true);

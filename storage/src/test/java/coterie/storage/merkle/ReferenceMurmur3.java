@@ -3,7 +3,7 @@ package coterie.storage.merkle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** MurmurHash3 x64-128 of bytes, as its author wrote it down, without a thought for speed. */
+/** An unoptimized port of the reference implementation of MurmurHash3 x64-128. */
 final class ReferenceMurmur3 {
 
     private static final long C1 = 0x87C37B91114253D5L;

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Leaves computed again in small steps, while the store changes and its records take damage. */
+/** Recomputes Merkle tree leaves in small steps, while records change and become corrupt. */
 class RehashTest {
 
     private static final Comparator<Key> ORDER =
@@ -24,7 +24,9 @@ class RehashTest {
                     .thenComparing(Comparator.naturalOrder());
     private static final int LAST_LEAF = SHALLOW_SHAPE.leafCount() - 1;
 
-    /** A store with damage that may not yet have been met, and its forest. */
+    /**
+     * An in-memory store and its forest. Records may be corrupt without the forest knowing it yet.
+     */
     private static final class Store {
         private final TreeMap<Key, TreeContribution> records = new TreeMap<>(ORDER);
         private final TreeSet<Key> corruptKeys = new TreeSet<>(ORDER);
@@ -70,7 +72,7 @@ class RehashTest {
             }
         }
 
-        /** One step; false if there was nothing to do. */
+        /** Runs one step, and returns false if there was nothing to do. */
         boolean rehash(int first, int last, int maxRecords) {
             RehashRange leafRange = forest.nextUntrustedRange(PARTITION, first, last);
             if (leafRange == null) {
@@ -163,7 +165,9 @@ class RehashTest {
                     int before = store.rehashSteps;
                     reportAllCorruption(store);
                     store.rehashAll(3);
-                    assertThat(store.rehashSteps).as("met again, and no work").isEqualTo(before);
+                    assertThat(store.rehashSteps)
+                            .as("known corruption causes no further rehash")
+                            .isEqualTo(before);
                 });
     }
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 class VersionDigestTest {
 
-    /** All that a digest may depend on. */
+    /** All inputs of a digest. */
     private record Version(
             Key key,
             CausalContext context,
@@ -93,7 +93,7 @@ class VersionDigestTest {
                                         1,
                                         'b',
                                         1,
-                                        'k', // copies, bucket, key
+                                        'k', // replica count, bucket, key
                                         1,
                                         0x0123456789ABCDEFL,
                                         7,

@@ -19,7 +19,8 @@ class SideTableSummaryTest {
     private int scannedRows;
 
     /**
-     * The order of hints, in which a walk has to pass the delivered ones, as it does until a drain.
+     * A hint order index whose scans must skip over delivered hints, as real scans do until the
+     * next flush.
      */
     private final class FakeOrderIndex implements Rows {
         @Override

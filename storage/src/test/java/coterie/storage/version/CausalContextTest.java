@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 class CausalContextTest {
 
     /**
-     * Every dot of a small world: actors whose births differ under two incarnations, one of them
-     * negative.
+     * A small set of dots: six for each of six actors. Half of the actors have a negative
+     * incarnation.
      */
     private static final List<Dot> ALL_DOTS = allDots();
 
@@ -103,8 +103,8 @@ class CausalContextTest {
                 parts -> {
                     CausalContext a = CausalContext.of(parts.get(0), parts.get(1));
                     CausalContext b = CausalContext.of(parts.get(2), parts.get(3));
-                    // A vector entry claims dots that were never issued, so it is covered by
-                    // another entry alone.
+                    // A vector entry also covers counters that were never issued, so only another
+                    // vector entry can cover it.
                     boolean coversVector =
                             b.vector().stream()
                                     .allMatch(entry -> covers(a.vector(), List.of(), entry));

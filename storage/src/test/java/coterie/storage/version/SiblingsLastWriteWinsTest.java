@@ -12,16 +12,16 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Which sibling is shown where the last write wins. */
+/** Tests which sibling a last-write-wins read returns. */
 class SiblingsLastWriteWinsTest {
 
     private static final int EXAMPLES = 1_000;
 
-    /** The definition, word for word. */
+    /** The reference definition of the order. */
     private static final Comparator<Sibling> BY_TIME_THEN_DOT =
             Comparator.comparingLong(Sibling::writtenAtMillis).thenComparing(Sibling::dot);
 
-    /** Concurrent writes at a few replicas, each of which holds one; times collide often. */
+    /** Creates a few replicas with one concurrent write each. Timestamps often collide. */
     private static List<Siblings> replicas(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         List<Siblings> replicas = new ArrayList<>();
@@ -70,7 +70,7 @@ class SiblingsLastWriteWinsTest {
                 });
     }
 
-    /** The later of two winners wins: so a reader may show what it has, and merge more later. */
+    /** This property lets a reader pick a winner now, and merge further replicas later. */
     @Test
     void theWinnerOfTwoReplicasIsTheLaterOfTheirWinners() {
         Property.forAll(

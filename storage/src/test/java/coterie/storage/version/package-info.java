@@ -1,4 +1,4 @@
-/** The laws of causality, against a model that keeps whole histories. */
+/** Tests of the algebraic properties of dots, causal contexts and siblings. */
 @NullMarked
 package coterie.storage.version;
 

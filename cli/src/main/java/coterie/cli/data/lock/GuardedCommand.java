@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** Runs an external command only for as long as a lock is held. */
 final class GuardedCommand {
 
-    /** A pause does not count the time that a machine sleeps, so that none may be long. */
+    /** Sleeps must be short, because the sleep timer stops while the machine is suspended. */
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final int ENDED_BY_SIGKILL = 128 + 9;
@@ -33,11 +33,12 @@ final class GuardedCommand {
     }
 
     /**
-     * Starts the command, renews the lock until all its processes have ended, ends them if that
-     * fails, and releases the lock. A signal that ends this process ends the command first.
+     * Starts the command, renews the lock until all of the command's processes have exited, and
+     * releases it. Terminates the processes if renewal fails, or before this process exits on a
+     * signal.
      *
      * @return the command's exit status
-     * @throws IOException where the command cannot be started
+     * @throws IOException if the command cannot be started
      */
     int run(ProcessBuilder command) throws IOException, InterruptedException {
         CompletableFuture<Integer> exitStatus = new CompletableFuture<>();
@@ -58,7 +59,7 @@ final class GuardedCommand {
             try {
                 Runtime.getRuntime().removeShutdownHook(shutdownHook);
             } catch (IllegalStateException e) {
-                // The process is ending already, and the hook ends it with the command's status.
+                // The JVM is already shutting down, and the hook exits with the command's status.
             }
         }
     }
@@ -84,7 +85,8 @@ final class GuardedCommand {
             } else if (hasPendingSignal.getAndSet(false) && !isLockLost) {
                 processes.forwardSignal();
             }
-            // A renewal that gets no answer does not keep the next from being tried.
+            // Each renewal runs on its own thread, so that a hanging request does not delay the
+            // next renewal.
             boolean isRenewalDue = ElapsedTime.nanos() - renewedNanos >= lock.ttlNanos() / 6;
             if (action != LockAction.NOTHING && isRenewalDue) {
                 renewedNanos = ElapsedTime.nanos();
@@ -99,7 +101,7 @@ final class GuardedCommand {
         watchdog.arm(List.of(), Duration.ZERO);
         int status = command.waitFor();
         if (status == ENDED_BY_SIGKILL && lock.dueAction() == LockAction.KILL) {
-            reportLockLost(); // the watchdog has acted while this process was stopped
+            reportLockLost(); // the watchdog killed the command while this process was suspended
         }
         return status;
     }
@@ -111,7 +113,10 @@ final class GuardedCommand {
         return !roots.isEmpty();
     }
 
-    /** After {@link LockAction#KILL} is due, and before the lock expires. */
+    /**
+     * Returns the time until 95% of the TTL has elapsed, which is after {@link LockAction#KILL} is
+     * due and before the lock expires.
+     */
     private Duration watchdogTimeout() {
         return Duration.ofNanos(lock.ttlNanos() / 100 * 95 - lock.nanosSinceRenewal());
     }
@@ -137,7 +142,7 @@ final class GuardedCommand {
     private void release() {
         LockAction action = lock.dueAction();
         if (action == LockAction.TERMINATE || action == LockAction.KILL) {
-            return; // it is lost, or the node is silent and would keep this process waiting
+            return; // the lock is lost, or the node is unresponsive and would delay the exit
         }
         try {
             lock.release();

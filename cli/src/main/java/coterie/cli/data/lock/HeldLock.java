@@ -14,18 +14,18 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * A distributed lock held by this process. Its TTL is measured from when the last successful
- * request was sent, because other clients measure it from when that request took effect.
- * Thread-safe.
+ * A distributed lock held by this process. The TTL is measured from when the last successful
+ * request was sent. Other clients measure it from when that request took effect, which is later, so
+ * the lock always expires here first. Thread-safe.
  */
 final class HeldLock {
 
     private static final int CONFLICT = 409;
 
-    /** The wait of one request. A node that freezes meanwhile is noticed only after it. */
+    /** Limits each long poll, because a frozen node is detected only when the request times out. */
     private static final Duration MAX_WAIT_PER_REQUEST = Duration.ofSeconds(10);
 
-    /** What a request may take beyond its wait. */
+    /** The time that a request may take in addition to waiting for the lock. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
@@ -45,7 +45,7 @@ final class HeldLock {
     }
 
     /**
-     * Takes a lock. Until the wait is over, a failed request is repeated at the next node.
+     * Acquires a lock. Until the wait is over, a failed request is retried at the next node.
      *
      * @throws ProblemException or {@link UnreachableException} if the lock cannot be acquired
      */
@@ -82,7 +82,8 @@ final class HeldLock {
                             new HeldLock(
                                     client, path, parseGrant(response.requireSuccess(), sentNanos));
                 }
-                // A wait has used up some of the lock's time, or all of it.
+                // The TTL counts from when the request was sent, so a long wait requires an
+                // immediate renewal.
                 if (lock.dueAction() == LockAction.NOTHING || lock.renew()) {
                     return lock;
                 }
@@ -142,9 +143,9 @@ final class HeldLock {
     }
 
     /**
-     * Lets the lock's time begin again. Returns false where it is lost.
+     * Restarts the TTL. Returns false if the lock is lost.
      *
-     * @throws ProblemException or {@link UnreachableException} where nobody can tell
+     * @throws ProblemException or {@link UnreachableException} if the outcome is unknown
      */
     boolean renew() {
         long sentNanos = ElapsedTime.nanos();
@@ -163,7 +164,7 @@ final class HeldLock {
         }
     }
 
-    /** Gives the lock back, unless it is lost. */
+    /** Releases the lock. It is not an error if the lock was already lost. */
     void release() {
         ApiClient.ApiResponse response =
                 client.request("DELETE", path + "?token=" + fencingToken(), Map.of(), null);

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
-/** The process control of 64-bit Linux that Java has no API for. */
+/** Process-control system calls of 64-bit Linux for which Java has no API. */
 final class LinuxProcess {
 
     private static final int PR_SET_CHILD_SUBREAPER = 36;
@@ -41,7 +41,8 @@ final class LinuxProcess {
 
     /** Keeps signals that bypass the shutdown hooks from ending this process. */
     static void ignoreFatalSignals() {
-        // Children would inherit SIG_IGN, but not a handler. Any harmless function is one.
+        // Children would inherit SIG_IGN, but not a handler. The harmless getpid serves as a no-op
+        // handler.
         long handler = address("getpid").address();
         IntStream.concat(
                         Arrays.stream(FATAL_SIGNALS),
@@ -53,7 +54,7 @@ final class LinuxProcess {
                 });
     }
 
-    /** Removes an adopted child if it has ended, and returns whether it has. */
+    /** Reaps an adopted child process if it has exited, and returns whether it has. */
     static boolean reap(ProcessHandle child) {
         return call("waitpid", child.pid(), 0, WNOHANG) != 0;
     }

@@ -7,16 +7,16 @@ package coterie.cli.data.lock;
 enum LockAction {
     NOTHING,
     RENEW,
-    /** Ask the command to end, as long as there is time for it to do so. */
+    /** Send SIGTERM while the command still has time to exit cleanly. */
     TERMINATE,
-    /** End it at once, before another can have the lock. */
+    /** Send SIGKILL before another client can acquire the lock. */
     KILL;
 
     /**
-     * What is due.
+     * Returns the action that is due.
      *
-     * @param nanosSinceRenewal how long ago the last request was sent that gave or renewed the lock
-     * @param isLost whether the cluster has said that the lock is no longer held
+     * @param nanosSinceRenewal the time since the last successful acquire or renew request was sent
+     * @param isLost whether the cluster has reported that the lock is no longer held
      */
     static LockAction of(long nanosSinceRenewal, long ttlNanos, boolean isLost) {
         if (nanosSinceRenewal >= ttlNanos / 10 * 9) {

@@ -74,8 +74,8 @@ public final class LockCommand implements Subcommand {
     private List<String> commandArguments = List.of();
 
     /**
-     * Lets the command handle this process's signals and adopt orphans, which it must not do inside
-     * another program.
+     * Allows {@code lock} to install signal handlers and adopt orphaned processes. This affects the
+     * whole JVM, so it must stay disabled when the command is embedded in another program.
      */
     public static void enableProcessControl() {
         isProcessControlEnabled = true;
@@ -86,7 +86,7 @@ public final class LockCommand implements Subcommand {
         parseDuration("--ttl", ttl);
         Duration wait = parseDuration("--wait", timeout);
         ApiClient api = client.client();
-        // Both are prepared first, so that they use up none of the lock's time.
+        // Both are created first, so that their start-up does not use up the lock's TTL.
         try (Watchdog watchdog = Watchdog.start();
                 ProcessTree processes = new ProcessTree(isProcessControlEnabled)) {
             HeldLock lock =
@@ -109,7 +109,7 @@ public final class LockCommand implements Subcommand {
         }
     }
 
-    /** The launcher sets LC_ALL for Java's sake, and the command is to have its caller's. */
+    /** The launcher overrides LC_ALL for Java, but the command must get the caller's value. */
     private static void restoreLocale(Map<String, String> environment) {
         String callerLocale = environment.remove("CALLERS_LC_ALL");
         if (callerLocale != null) {

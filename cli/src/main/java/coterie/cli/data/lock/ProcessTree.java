@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProcessTree implements AutoCloseable {
 
-    /** A scan reads the state of every process on the machine. */
+    /**
+     * Limits the frequency of scans, because each one reads the state of every process on the
+     * machine.
+     */
     private static final long SCAN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final long GROUP_SIGNAL_MILLIS = 100;
@@ -27,10 +30,13 @@ final class ProcessTree implements AutoCloseable {
     /** An idle child that shows whether a signal went to the whole process group. */
     private final @Nullable Process signalProbe;
 
-    /** The children that do not belong to the command, such as those from before an exec. */
+    /**
+     * Child processes that do not belong to the command, such as those inherited from a shell that
+     * started the JVM with exec.
+     */
     private final List<ProcessHandle> unrelatedChildren;
 
-    /** All processes are among these or their descendants. */
+    /** Every process of the command is in this set or descends from one that is. */
     private final Set<ProcessHandle> roots = new LinkedHashSet<>();
 
     private long commandPid;
@@ -57,7 +63,7 @@ final class ProcessTree implements AutoCloseable {
         return command;
     }
 
-    /** Living processes whose descendants are all the rest; empty once all have ended. */
+    /** Returns the live processes from which all others descend; empty once all have exited. */
     List<ProcessHandle> roots() {
         boolean hasEnded = roots.removeIf(root -> !root.isAlive() || tryReap(root));
         if (hasEnded || System.nanoTime() - scannedNanos >= SCAN_INTERVAL_NANOS) {
@@ -103,8 +109,8 @@ final class ProcessTree implements AutoCloseable {
     }
 
     /**
-     * Passes on a signal to this process as SIGTERM. Processes that have just received SIGTERM as
-     * members of the group get no second one, which would end their clean-up.
+     * Forwards a signal that this process received, as SIGTERM. Skips processes that have just
+     * received SIGTERM through the process group, because a second one would abort their clean-up.
      */
     void forwardSignal() throws InterruptedException {
         boolean wasGroupSignalled =

@@ -15,14 +15,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A shell that kills a command's processes when this process can no longer renew their lock: after
- * SIGKILL, a crash or SIGSTOP.
+ * A separate shell process that kills the guarded command if this JVM can no longer renew the lock:
+ * after SIGKILL, a crash or SIGSTOP.
  */
 final class Watchdog implements AutoCloseable {
 
     /**
-     * Each line of input has the seconds until the next one is due, and the process ids or a mark.
-     * A shell without {@code read -t} notices only the end of the input.
+     * Each input line has a timeout in seconds for the next line, followed by process ids or an
+     * environment marker. A shell without {@code read -t} notices only the end of the input.
      */
     private static final String SCRIPT =
             """
@@ -56,7 +56,8 @@ final class Watchdog implements AutoCloseable {
     /** Returns once the shell ignores signals. */
     static Watchdog start() throws IOException {
         List<String> command = new ArrayList<>();
-        // In its own session, it outlives SIGKILL and SIGSTOP to this process group.
+        // In its own session, the shell is unaffected by a SIGKILL or SIGSTOP sent to this process
+        // group.
         installed("/usr/bin/setsid", "/bin/setsid").limit(1).forEach(command::add);
         command.add(installed("/bin/bash").findFirst().orElse("/bin/sh"));
         command.addAll(List.of("-c", SCRIPT));
@@ -73,7 +74,7 @@ final class Watchdog implements AutoCloseable {
 
     /**
      * Covers the time from a command's start to the first {@link #arm}, when its process id is not
-     * yet known: the shell finds it by a mark in its environment.
+     * yet known: the shell finds it by a marker in its environment.
      */
     void armBeforeStart(ProcessBuilder command, Duration timeout) {
         String marker = UUID.randomUUID().toString();
@@ -81,7 +82,10 @@ final class Watchdog implements AutoCloseable {
         send(timeout, " COTERIE_WATCHDOG=" + marker);
     }
 
-    /** Has these processes and their descendants killed unless this is called again in time. */
+    /**
+     * Makes the shell kill these processes and their descendants unless it is armed again before
+     * the timeout.
+     */
     void arm(Collection<ProcessHandle> processes, Duration timeout) {
         send(
                 timeout,
@@ -96,17 +100,20 @@ final class Watchdog implements AutoCloseable {
             shell.getOutputStream().write(line.getBytes(US_ASCII));
             shell.getOutputStream().flush();
         } catch (IOException _) {
-            // Somebody has killed it. This process still guards the command.
+            // The shell was killed. This process still guards the command.
         }
     }
 
-    /** Ends the shell, which then kills what it was last armed with. */
+    /**
+     * Closes the shell's input. The shell then kills the most recently registered processes and
+     * exits.
+     */
     @Override
     public void close() {
         try {
             shell.getOutputStream().close();
         } catch (IOException _) {
-            // It has ended already.
+            // The shell has already exited.
         }
     }
 }

@@ -46,7 +46,7 @@ class LockCommandTest {
     @AutoClose("shutdownNow")
     private final ExecutorService background = Executors.newVirtualThreadPerTaskExecutor();
 
-    /** What a node that is none answers to each method: a status and a body. */
+    /** The mock node's status and body for each HTTP method. */
     private final Map<String, String> mockResponses = new ConcurrentHashMap<>();
 
     private final List<String> requests = new CopyOnWriteArrayList<>();
@@ -60,7 +60,7 @@ class LockCommandTest {
         return CliResult.run(arguments.toArray(String[]::new));
     }
 
-    /** Runs a shell's line under the lock; $0 is a file of the test. */
+    /** Runs a shell command under the lock, with {@link #file()} as $0. */
     private CliResult runShellUnderLock(String options, String line) {
         return lock(api.port(), options, "/bin/sh", "-c", line, file().toString());
     }
@@ -97,7 +97,7 @@ class LockCommandTest {
         Future<CliResult> running =
                 background.submit(() ->
                         runShellUnderLock("--ttl 5s", "until [ -e \"$0\" ]; do sleep 0.05; done"));
-        // Each request to the lock is one to read its key and one to change it.
+        // Each lock request causes two strong-key requests: a read and a write.
         keys.awaitRequests(2 + 2 * 2);
         assertThat(running.isDone()).isFalse();
         Files.createFile(file());
@@ -197,7 +197,7 @@ class LockCommandTest {
         assertThat(result.err()).contains("still waiting", "\nunreachable: ");
     }
 
-    /** Runs a command against a node that answers each method as it is told. */
+    /** Runs a command against a mock node that returns the scripted responses. */
     private CliResult runAgainstMockNode(String options, String... command) {
         HttpServer node;
         try {
@@ -232,7 +232,7 @@ class LockCommandTest {
 
     @Test
     void signalIsForwardedToCommandAndItsExitStatusIsReturned() throws Exception {
-        // The command sends the signal as its first act, which is the earliest that one can come.
+        // The command sends the signal immediately, to test the earliest possible moment.
         String line = "trap 'echo ended > \"$0\"; exit 9' TERM; sleep 20 & kill $PPID; wait";
         Process process =
                 new ProcessBuilder(

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** No process of a command runs without the lock, whatever happens to {@code coterie lock}. */
+/**
+ * Tests that no process of a guarded command runs without the lock, whichever signal {@code coterie
+ * lock} receives.
+ */
 @Tag("ci")
 @Timeout(90)
 @EnabledOnOs(OS.LINUX)
@@ -45,7 +48,11 @@ class LockSignalsTest {
         started.forEach(ProcessHandle::destroyForcibly);
     }
 
-    /** Runs a script, in which {@code sh worker} is the worker, in a new process group. */
+    /**
+     * Runs the script under {@code coterie lock} in a new process group. The script starts the
+     * worker script with {@code sh worker}; the placeholder READY in the worker publishes its
+     * process id.
+     */
     private Process startLockCommand(String ttl, String script, String worker) throws IOException {
         Files.writeString(
                 dir.resolve("worker"), worker.replace("READY", "echo $$ >tmp; mv tmp pid"));
@@ -131,7 +138,8 @@ class LockSignalsTest {
 
         signal(name, lockProcess.pid());
 
-        // A zombie, which the stopped wrapper cannot reap, has no command.
+        // The killed worker may remain a zombie while the lock process is suspended. A zombie has
+        // no command.
         await("the worker is killed", () -> worker.info().command().isEmpty());
         assertThat(acquire("10s")).isEqualTo(200);
     }

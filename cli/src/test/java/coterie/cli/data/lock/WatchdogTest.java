@@ -8,7 +8,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** The wrapper can be killed or stopped before it has told the watchdog its command's id. */
+/**
+ * The {@code coterie lock} process can be killed or suspended before it has sent its command's
+ * process id to the watchdog.
+ */
 @Timeout(30)
 @EnabledOnOs(OS.LINUX)
 class WatchdogTest {

@@ -206,16 +206,16 @@ class JavaClientTest {
 
     @Test
     void verifyDetectsKeysDeletedByAnotherClient() {
-        Canary canary = new Canary(cluster.client(), "robbed", true);
+        Canary canary = new Canary(cluster.client(), "tampered", true);
         canary.runLoad(500, () -> canary.results().checkCount() < 200);
-        List<String> keys = cluster.run(0, "keys", "robbed").assertSuccess().lines().toList();
-        keys.forEach(key -> cluster.run(0, "delete", "robbed", key, "--session").assertSuccess());
-        cluster.run(0, "keys", "robbed", "--strong")
+        List<String> keys = cluster.run(0, "keys", "tampered").assertSuccess().lines().toList();
+        keys.forEach(key -> cluster.run(0, "delete", "tampered", key, "--session").assertSuccess());
+        cluster.run(0, "keys", "tampered", "--strong")
                 .assertSuccess()
                 .lines()
-                .forEach(
-                        key -> cluster.run(0, "delete", "robbed", key, "--strong").assertSuccess());
-        cluster.run(0, "put", "robbed", keys.getFirst(), "[]", "--n", "1").assertSuccess();
+                .forEach(key ->
+                        cluster.run(0, "delete", "tampered", key, "--strong").assertSuccess());
+        cluster.run(0, "put", "tampered", keys.getFirst(), "[]", "--n", "1").assertSuccess();
 
         VerificationResults results = canary.runFinalChecks(Duration.ZERO);
 

@@ -21,7 +21,10 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Clerks who move money between strong keys through any node, and keep their own books of it. */
+/**
+ * Concurrent clients that transfer money between strong keys through random nodes, and track the
+ * expected balances.
+ */
 final class BankTransferLoad implements AutoCloseable {
 
     private static final int ACCOUNTS = 6;
@@ -93,7 +96,7 @@ final class BankTransferLoad implements AutoCloseable {
         return accounts;
     }
 
-    /** Sends the same to one node after another until one has an outcome. */
+    /** Retries the request at random nodes until one returns a definite outcome. */
     private ApiClient.ApiResponse sendUntilDecided(
             SplittableRandom random, String method, String target, String entries) {
         byte[] body = ("{'keys':[" + entries + "]}").replace('\'', '"').getBytes(UTF_8);
@@ -120,17 +123,15 @@ final class BankTransferLoad implements AutoCloseable {
         return responses.getFirst();
     }
 
-    /** Waits for so many more transfers, or until a clerk has found something wrong. */
+    /** Waits for this many additional transfers, or until a client fails. */
     void awaitTransfers(int count) {
         int target = transfers.get() + count;
         PartitionableCluster.await(
-                "the bank goes on",
+                "transfers make progress",
                 () -> transfers.get() >= target || clients.stream().anyMatch(Future::isDone));
     }
 
-    /**
-     * Ends the day: each account has what the acknowledged transfers come to, each counted once.
-     */
+    /** Checks that every acknowledged transfer was applied exactly once. */
     void stopAndVerifyBalances() throws InterruptedException, ExecutionException {
         isRunning = false;
         for (Future<?> client : clients) {

@@ -23,12 +23,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Neither the disk nor the log blocks an event loop. */
+/** Tests that neither disk syncs nor log output block an event loop. */
 @Tag("ci")
 @Timeout(120)
 class BlockingCallsTest {
 
-    /** Their debug lines are several times what a pipe holds. */
+    /** Enough requests for their debug log lines to fill a pipe several times. */
     private static final int REQUESTS = 600;
 
     private static final String LONG_KEY = "k".repeat(400);

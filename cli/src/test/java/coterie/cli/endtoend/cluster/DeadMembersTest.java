@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What an operator does with real nodes while other members are permanently dead. */
+/** Tests operator commands on a real cluster with permanently dead members. */
 @Tag("ci")
 class DeadMembersTest {
 
@@ -26,7 +26,7 @@ class DeadMembersTest {
                 cluster.run(0, "put", "b", "k" + i, "v", "--w", "all").assertSuccess();
             }
             await(
-                    "all five vote",
+                    "all five members are voters",
                     () ->
                             cluster.api(0).getJson("/v1/cluster").findValuesAsText("voter").stream()
                                     .allMatch("true"::equals));

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes whose directories are copied, and whose machines get other addresses. */
+/** Tests nodes whose data directories are copied or lost, or whose addresses change. */
 @Tag("ci")
 class IdentityProcessesTest {
 
@@ -39,7 +39,7 @@ class IdentityProcessesTest {
         started.forEach(NodeUnderTest::close);
     }
 
-    /** Runs a node from a directory of that name, at the ports of that place. */
+    /** Starts a node with the named data directory and the ports at the given index. */
     private NodeUnderTest launch(String data, String id, int portIndex, String... options) {
         List<String> arguments = new ArrayList<>(List.of("serve", "--id", id));
         arguments.addAll(List.of("--data", directory.resolve(data).toString()));
@@ -51,7 +51,7 @@ class IdentityProcessesTest {
         return node;
     }
 
-    /** Founders n1, n2, … at these places. */
+    /** Returns the {@code --cluster} value for n1, n2, … with the ports at these indexes. */
     private String clusterOption(int... portIndexes) {
         return String.join(
                 ",",
@@ -140,7 +140,8 @@ class IdentityProcessesTest {
         NodeUnderTest n1 = launch("one", "n1", 0, "--cluster", initialMembers);
         NodeUnderTest n2 = launch("two", "n2", 1, "--cluster", initialMembers);
         awaitReady(n1, n2);
-        // As a volume's snapshot does, since a running node replaces files while they are copied.
+        // Pause the node to mimic a volume snapshot, since a running node replaces files during the
+        // copy.
         n2.pause();
         copy("two", "copy");
         n2.resume();
@@ -150,11 +151,12 @@ class IdentityProcessesTest {
         assertThat(duplicate.exitStatus()).isEqualTo(1);
         assertThat(duplicate.stderr()).contains("node n2 is already running");
         PartitionableCluster.await(
-                "n1 has logged it", () -> n1.stderr().contains("node n2 is already running"));
+                "n1 has logged the duplicate",
+                () -> n1.stderr().contains("node n2 is already running"));
         assertThat(put(1, "k", "v", Map.of("Coterie-W", "all")).status()).isEqualTo(204);
     }
 
-    /** The address of the one's n2 is given to the other's. */
+    /** The second cluster's n2 takes over the address of the first cluster's n2. */
     @Test
     void clustersBootstrappedWithSameMemberIdsRejectEachOther() {
         NodeUnderTest firstClusterN1 = launch("ours1", "n1", 0, "--cluster", clusterOption(0));
@@ -174,12 +176,12 @@ class IdentityProcessesTest {
         awaitReady(moved);
 
         PartitionableCluster.await(
-                "the strangers have met",
+                "the two clusters have made contact",
                 () -> firstClusterN1.stderr().contains("belongs to cluster"));
         assertThat(put(0, "k", "a secret", Map.of("Coterie-W", "one")).status()).isEqualTo(204);
         assertThat(client(2).get("/v1/kv/b/k?replica=n2").status()).isEqualTo(404);
         PartitionableCluster.await(
-                "its own cluster finds it there",
+                "n2's own cluster reaches its new address",
                 () -> put(1, "k", "known", Map.of("Coterie-W", "all")).status() == 204);
     }
 
@@ -208,13 +210,17 @@ class IdentityProcessesTest {
                 launch("two", "n2", 4, "--cluster", after),
                 launch("three", "n3", 5, "--cluster", after));
 
-        PartitionableCluster.await("they find each other", () -> get(3, "/v1/kv/b/k").equals("v"));
         PartitionableCluster.await(
-                "the new addresses are agreed on",
+                "the nodes have reconnected", () -> get(3, "/v1/kv/b/k").equals("v"));
+        PartitionableCluster.await(
+                "the metadata has the new addresses",
                 () -> get(3, "/v1/cluster").contains("127.0.0.1:" + peerPorts.get(5)));
     }
 
-    /** Nobody has told the others; and the list names one who is no founder, out of habit. */
+    /**
+     * The peers are not given the new address, and {@code --cluster} also lists a node that is not
+     * a member.
+     */
     @Test
     void nodeRestartedAtNewAddressIsReachedByPeers() {
         String initialMembers = clusterOption(0, 1);
@@ -234,11 +240,14 @@ class IdentityProcessesTest {
 
         assertThat(n2.stderr()).contains("--cluster is used only to locate members");
         PartitionableCluster.await(
-                "it takes part from there",
+                "n2 stores writes at its new address",
                 () -> put(0, "k", "v", Map.of("Coterie-W", "all")).status() == 204);
     }
 
-    /** Both have lost n2's disk; one is told of the members of now, the other of those of old. */
+    /**
+     * n2 loses its disk. It starts first with the current members in {@code --cluster}, then with
+     * the initial ones.
+     */
     @Test
     void memberWithEmptyDirectoryDoesNotBootstrapSecondCluster() {
         String initialMembers = clusterOption(0, 1);
@@ -253,18 +262,18 @@ class IdentityProcessesTest {
         NodeUnderTest withCurrentMembers =
                 launch("empty", "n2", 1, "--cluster", clusterOption(0, 1, 2));
         PartitionableCluster.await(
-                "they have met", () -> withCurrentMembers.stderr().contains("belongs to cluster"));
+                "a peer has rejected n2",
+                () -> withCurrentMembers.stderr().contains("belongs to cluster"));
         PartitionableCluster.await(
-                "it says why it does not serve",
+                "n2 reports why it is not ready",
                 () -> get(1, "/health/ready").contains("belongs to cluster"));
         withCurrentMembers.close();
 
         n1.close();
-        NodeUnderTest withInitialMembers =
-                launch("forgetful", "n2", 1, "--cluster", initialMembers);
+        NodeUnderTest withInitialMembers = launch("wiped", "n2", 1, "--cluster", initialMembers);
         assertThat(withInitialMembers.exitStatus()).isEqualTo(1);
         assertThat(withInitialMembers.stderr()).contains("its cluster is not new", "--join");
-        NodeUnderTest restarted = launch("forgetful", "n2", 1, "--cluster", initialMembers);
+        NodeUnderTest restarted = launch("wiped", "n2", 1, "--cluster", initialMembers);
         assertThat(restarted.exitStatus()).as("started again by a supervisor").isEqualTo(1);
     }
 
@@ -287,7 +296,10 @@ class IdentityProcessesTest {
         assertThat(n1.stderr()).doesNotContain("--cluster is used only to locate members");
     }
 
-    /** It would go on as a cluster of one, and nobody could tell it better. */
+    /**
+     * If the node started, it would run as a single-node cluster, with no peer to correct its
+     * metadata.
+     */
     @Test
     void nodeWithOutdatedSingleMemberMetadataFailsToStart() throws IOException {
         NodeUnderTest n1 = launch("one", "n1", 0, "--cluster", clusterOption(0));

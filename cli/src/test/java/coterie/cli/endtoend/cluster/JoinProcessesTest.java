@@ -25,7 +25,7 @@ class JoinProcessesTest {
 
     @TempDir private Path directory;
 
-    /** What a node says the other is, or nothing where it is no member. */
+    /** Returns a member's state as the node reports it, or an empty string for a non-member. */
     private static String memberState(PartitionableCluster cluster, int node, String memberId) {
         for (JsonNode member : cluster.getJson(node, "/v1/cluster").path("members")) {
             if (member.path("id").asText().equals(memberId)) {
@@ -56,12 +56,12 @@ class JoinProcessesTest {
             assertThat(memberState(cluster, 3, "n4")).isEqualTo("standby");
             put(cluster, 3, "k");
             await(
-                    "all reach it",
+                    "all nodes reach n4",
                     () -> cluster.considersReachable(0, 3) && cluster.considersReachable(2, 3));
 
             cluster.kill(3);
             cluster.kill(2);
-            NodeUnderTest restarted = cluster.join(3, 2, "--standby"); // where nobody answers
+            NodeUnderTest restarted = cluster.join(3, 2, "--standby"); // the contact node is down
             assertThat(restarted.nextLine()).startsWith("ready ");
             assertThat(restarted.stderr()).contains("--join is ignored");
             assertThat(cluster.client(3).get("/v1/kv/b/k").status()).isEqualTo(200);
@@ -89,9 +89,9 @@ class JoinProcessesTest {
             NodeUnderTest removed = cluster.join(4, 1, "--standby");
             assertThat(removed.nextLine()).startsWith("ready ");
             cluster.kill(4);
-            await("n5 is away", () -> !cluster.considersReachable(0, 3));
+            await("n5 is unreachable", () -> !cluster.considersReachable(0, 3));
             assertThat(post(cluster, "n5/remove")).isEqualTo(202);
-            await("all know it", () -> memberState(cluster, 1, "n5").isEmpty());
+            await("n2 has learned of the removal", () -> memberState(cluster, 1, "n5").isEmpty());
             NodeUnderTest restartedAfterRemoval = cluster.join(4, 1, "--standby");
             assertThat(restartedAfterRemoval.exitStatus()).isEqualTo(3);
             assertThat(restartedAfterRemoval.nextLine())
@@ -120,12 +120,15 @@ class JoinProcessesTest {
         }
     }
 
-    /** Stores a value at each of the three founders in turn, once all of them reach all. */
+    /**
+     * Waits until the three initial members are connected, then writes keys through them in
+     * rotation.
+     */
     private static void putAll(PartitionableCluster cluster) {
         for (int node = 0; node < 3; node++) {
             int from = node;
             await(
-                    "all reach all",
+                    "all nodes are connected",
                     () ->
                             cluster.considersReachable(from, 0)
                                     && cluster.considersReachable(from, 1)
@@ -152,14 +155,14 @@ class JoinProcessesTest {
             putAll(cluster);
             cluster.kill(1);
             await(
-                    "n2 is away",
+                    "n2 is unreachable",
                     () -> !cluster.considersReachable(0, 1) && !cluster.considersReachable(2, 1));
             put(cluster, 0, "while%20n2%20is%20away");
 
             assertThat(cluster.join(3, 0, "--replace", "n2").nextLine()).startsWith("ready ");
             for (int node : new int[] {0, 2, 3}) {
                 await(
-                        "n4 is in the place of n2",
+                        "n4 has replaced n2",
                         () ->
                                 memberState(cluster, node, "n4").equals("active")
                                         && memberState(cluster, node, "n2").isEmpty());

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What nodes in processes of their own agree on. */
+/** Tests the replication of cluster metadata between node processes. */
 @Timeout(180)
 @Tag("ci")
 class MetadataLogProcessesTest {
@@ -42,7 +42,7 @@ class MetadataLogProcessesTest {
             assertThat(setReplicaCount(cluster, 0, 2, 60_000).status()).isEqualTo(200);
             awaitReplicaCount(cluster, 2, 2);
             await(
-                    "its own address for clients is agreed on",
+                    "the metadata has all HTTP addresses",
                     () -> listsLeaderVotersAndAddresses(cluster));
             for (int node = 0; node < 3; node++) {
                 cluster.kill(node);

@@ -28,7 +28,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Nodes in processes of their own, which are killed, asked to end, and started where they may not.
+ * Tests node processes that are killed, stopped gracefully, or started with an unusable directory
+ * or port.
  */
 @Timeout(180)
 class NodeProcessLifecycleTest {
@@ -201,7 +202,7 @@ class NodeProcessLifecycleTest {
 
     @Test
     void unusableDataDirectoryIsReportedWithReason() throws IOException {
-        Path file = Files.writeString(directory.resolve("file"), "no folder");
+        Path file = Files.writeString(directory.resolve("file"), "not a directory");
         try (NodeUnderTest node = serveIn(file)) {
             assertThat(node.exitStatus()).isEqualTo(1);
             assertThat(node.stderr())
@@ -221,7 +222,7 @@ class NodeProcessLifecycleTest {
 
     @Test
     void corruptShardIsReportedAndNodeExitsWithOne() throws IOException {
-        Path data = directory.resolve("damaged");
+        Path data = directory.resolve("corrupt");
         try (NodeUnderTest node = serveIn(data)) {
             assertThat(node.nextLine()).startsWith("ready ");
             node.terminate();
@@ -264,7 +265,6 @@ class NodeProcessLifecycleTest {
         }
     }
 
-    /** A port that somebody else has. */
     private record OccupiedPort(ServerSocket socket) implements AutoCloseable {
         OccupiedPort() {
             this(open());

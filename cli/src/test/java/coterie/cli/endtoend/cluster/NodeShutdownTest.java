@@ -33,7 +33,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whoever embeds clusters starts and ends many of them in one process. */
+/**
+ * Tests the shutdown of embedded nodes, many of which may be started and stopped in one process.
+ */
 @Timeout(60)
 @Tag("ci")
 final class NodeShutdownTest {
@@ -42,7 +44,7 @@ final class NodeShutdownTest {
     private static final String PATH = "/v1/kv/b/k";
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
-    /** More than the sockets between a node and its client hold. */
+    /** Exceeds the socket buffers between a node and its client. */
     private static final int LARGE_VALUE_BYTES = 20 << 20;
 
     @TempDir private Path directory;
@@ -96,7 +98,7 @@ final class NodeShutdownTest {
             while (status(port, "/health/ready").endsWith("200")) {
                 Thread.onSpinWait();
             }
-            // It goes no further while there is somebody to send to.
+            // Shutdown does not proceed while the response is still being sent.
             for (int i = 0; i < 100; i++) {
                 assertThat(status(port, "/health/ready")).isEqualTo("HTTP/1.1 503");
             }
@@ -120,7 +122,7 @@ final class NodeShutdownTest {
         put(cluster, new Content("text/plain\r\nEvil: 1", new byte[1]));
         assertThat(status(port, PATH)).isEqualTo("HTTP/1.1 500");
         assertThat(fatalErrors).isEmpty();
-        IllegalStateException shardError = new IllegalStateException("on purpose");
+        IllegalStateException shardError = new IllegalStateException("injected failure");
         store(cluster)
                 .get(
                         new GetRequest(KEY, null, null, null, null, TIMEOUT_NANOS),

@@ -14,9 +14,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * One of five nodes is paused, and its connections stay open. A write that was forwarded to it
- * would fail however long its timeout is, so the test counts successful writes. {@code
- * StalledNodeTest} checks their latency in virtual time.
+ * Tests that writes succeed while one of five nodes is paused with its connections still open. A
+ * write that was forwarded to that node would fail regardless of its timeout, so the test needs no
+ * timing assertions. The simulator's tests check the latency in virtual time.
  */
 @Timeout(600)
 @Tag("ci")
@@ -44,8 +44,10 @@ class PausedNodeTest {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, NODES).startAll()) {
             for (int node = 0; node < NODES - 1; node++) {
                 int index = node;
-                await("it reaches the last", () -> cluster.considersReachable(index, NODES - 1));
-                await("it writes", () -> write(cluster, index, index) == 204);
+                await(
+                        "the node is connected to n5",
+                        () -> cluster.considersReachable(index, NODES - 1));
+                await("the node accepts writes", () -> write(cluster, index, index) == 204);
             }
 
             Objects.requireNonNull(cluster.process(NODES - 1)).pause();

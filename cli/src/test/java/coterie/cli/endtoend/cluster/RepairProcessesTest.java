@@ -20,7 +20,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a user may do to a cluster of real processes, and find all replicas equal afterwards. */
+/**
+ * Tests that replicas in real processes converge after crashes, network partitions and disk loss.
+ */
 @Timeout(600)
 @Tag("ci")
 class RepairProcessesTest {
@@ -146,7 +148,7 @@ class RepairProcessesTest {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 4).startAll()) {
             cluster.isolateFirstNodes(2);
             await(
-                    "each side knows that it is alone",
+                    "both sides have detected the partition",
                     () ->
                             !cluster.considersReachable(0, 2)
                                     && !cluster.considersReachable(1, 3)
@@ -159,7 +161,8 @@ class RepairProcessesTest {
             inParallel(
                     keys,
                     key -> {
-                        // Each as a primary, or with a hint for one beyond the cut.
+                        // Each node has the value as a primary, or as a hint for a primary on the
+                        // other side.
                         assertThat(readReplica(cluster, 0, key)).contains("\"left" + key + "\"");
                         assertThat(readReplica(cluster, 1, key)).contains("\"left" + key + "\"");
                         assertThat(readReplica(cluster, 2, key)).contains("\"right" + key + "\"");

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The commands that change the ring, on five nodes over real sockets, up to their end. */
+/** Runs ring change commands to completion on five nodes that use real sockets. */
 @Timeout(300)
 @Tag("ci")
 class RingChangesEndToEndTest {
@@ -57,7 +57,9 @@ class RingChangesEndToEndTest {
             run(waitOptions, "leave", "n4");
             readAll(client);
             cluster.kill(new NodeId("n5"));
-            await("n5 is known to be away", () -> !members(client).at("/3/reachable").asBoolean());
+            await(
+                    "n5 is reported as unreachable",
+                    () -> !members(client).at("/3/reachable").asBoolean());
             run(waitOptions, "remove", "n5");
             readAll(client);
             assertThat(members(client)).hasSize(3);

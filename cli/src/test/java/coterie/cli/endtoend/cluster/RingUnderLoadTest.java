@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The ring changes under load: each node in a process of its own, clients that read and write with
- * W = 2 and R = 2 of the first three replicas all the while.
+ * Changes the ring of node processes while clients continuously read and write with strict quorums
+ * (N = 3, W = 2, R = 2).
  */
 @Timeout(1_200)
 @Tag("ci")
@@ -24,13 +24,15 @@ class RingUnderLoadTest {
 
     @TempDir private Path directory;
 
-    /** Three nodes that have met, and hold nothing that was not compared: a disk begins so. */
+    /**
+     * Starts three nodes, and waits for the anti-entropy repair that verifies a new data directory.
+     */
     private PartitionableCluster cluster(int nodes) {
         PartitionableCluster cluster = new PartitionableCluster(directory, 3, nodes).startAll();
         for (int node = 0; node < 3; node++) {
             int index = node;
             await(
-                    "it is compared with the others",
+                    "the node's replicas are verified",
                     () -> cluster.getJson(index, "/v1/hints").path("unverified").isEmpty());
         }
         return cluster;
@@ -44,7 +46,7 @@ class RingUnderLoadTest {
         assertThat(status).as(path).isEqualTo(202);
     }
 
-    /** Whether all of these nodes know that nothing is in progress and go by as many members. */
+    /** Whether all given nodes report no ring change, and exactly this many members, all active. */
     private static boolean isRingChangeComplete(
             PartitionableCluster cluster, int expectedMemberCount, int... nodes) {
         for (int node : nodes) {
@@ -72,14 +74,13 @@ class RingUnderLoadTest {
                 () -> isRingChangeComplete(cluster, expectedMemberCount, others));
     }
 
-    /** The short form: one node joins, and another leaves. */
     @Test
     void nothingIsLostOrStaleWhileANodeJoinsAndAnotherLeaves(TestReporter reporter)
             throws InterruptedException {
         try (PartitionableCluster cluster = cluster(4);
                 StrictQuorumLoad load = new StrictQuorumLoad(cluster, 60, 3)) {
             load.useNodes(0, 1, 2);
-            load.runPhase("quiet", 300);
+            load.runPhase("baseline", 300);
             load.startPhase("join");
             join(cluster, 3, 4, 0, 1, 2);
             load.useNodes(1, 2, 3);
@@ -93,7 +94,7 @@ class RingUnderLoadTest {
         }
     }
 
-    /** The whole: from 3 nodes to 5 and back to 4, and one that was killed is replaced. */
+    /** Grows from 3 nodes to 5, shrinks to 4, and replaces a killed node. */
     @Test
     @Tag("long")
     @Tag("processes")
@@ -101,7 +102,7 @@ class RingUnderLoadTest {
         try (PartitionableCluster cluster = cluster(6);
                 StrictQuorumLoad load = new StrictQuorumLoad(cluster, 2_000, 4)) {
             load.useNodes(0, 1, 2);
-            load.runPhase("quiet", 10_000);
+            load.runPhase("baseline", 10_000);
             load.startPhase("3 to 4");
             join(cluster, 3, 4, 0, 1, 2);
             load.startPhase("4 to 5");
@@ -114,14 +115,14 @@ class RingUnderLoadTest {
             load.useNodes(2, 3, 4);
             cluster.kill(1);
             await(
-                    "all know that n2 is away",
+                    "all nodes report n2 as unreachable",
                     () ->
                             IntStream.of(2, 3, 4)
                                     .noneMatch(node -> cluster.considersReachable(node, 0)));
-            load.startPhase("it is replaced");
+            load.startPhase("the killed node is replaced");
             assertThat(cluster.join(5, 2, "--replace", "n2").nextLine()).startsWith("ready ");
-            await("n6 is in its place", () -> isRingChangeComplete(cluster, 4, 2, 3, 4, 5));
-            load.runPhase("quiet again", 10_000);
+            await("n6 has replaced n2", () -> isRingChangeComplete(cluster, 4, 2, 3, 4, 5));
+            load.runPhase("after all changes", 10_000);
             load.assertNoLostOrStaleValues();
             load.report(reporter);
             load.assertNoFailuresExceptIn("a node is killed");

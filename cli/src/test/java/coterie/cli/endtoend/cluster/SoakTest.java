@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A quarter of an hour of kills, pauses and cuts under checked load. n1 is never killed, so its
- * leaks would add up.
+ * Injects kills, pauses and network partitions for 15 minutes while checking every response. n1 is
+ * never killed, so that any leaks accumulate there.
  */
 @Tag("long")
 @Tag("soak")
@@ -71,7 +71,7 @@ class SoakTest {
         }
     }
 
-    /** Some faults are shorter than a lease, and some longer. */
+    /** Some faults are shorter than the ring lease, and some longer. */
     private static String injectFault(PartitionableCluster cluster, RandomGenerator random)
             throws InterruptedException {
         int node = random.nextInt(1, NODES);
@@ -95,7 +95,7 @@ class SoakTest {
                 cluster.isolateFirstNodes(node);
                 Thread.sleep(duration);
                 cluster.heal();
-                yield "cuts";
+                yield "network partitions";
             }
         };
     }

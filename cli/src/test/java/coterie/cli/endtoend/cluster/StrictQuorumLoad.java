@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.TestReporter;
 
 /**
- * Clients that read and write all the while, and check every answer: strict, W = 2 and R = 2 of N =
- * 3. Each key has one client that writes it, numbers in their order; all read it. A read must bring
- * a number no less than any that was acknowledged, or read, before the read began.
+ * Clients that read and write continuously with strict quorums (N = 3, W = 2, R = 2), and check
+ * every response. Each key has one writer, which writes increasing numbers, and all clients read
+ * it. A read must return at least the highest number that was acknowledged or read before it began.
  */
 final class StrictQuorumLoad implements AutoCloseable {
 
@@ -40,12 +40,12 @@ final class StrictQuorumLoad implements AutoCloseable {
                     "Coterie-W", "2",
                     "Coterie-Quorum", "strict");
 
-    /** Between an answer and the client's next request. */
+    /** The pause between a response and the client's next request. */
     private static final long PAUSE_MILLIS = 2;
 
     private static final long REQUEST_SECONDS = 20;
 
-    /** For each client to end its request. */
+    /** How long to wait for the clients to finish their current requests. */
     private static final long TIMEOUT_SECONDS = 2 * REQUEST_SECONDS;
 
     private final PartitionableCluster cluster;
@@ -59,7 +59,7 @@ final class StrictQuorumLoad implements AutoCloseable {
     private volatile int[] targetNodes = {0};
     private volatile Phase phase = new Phase();
 
-    /** What became of the requests between two points in time. */
+    /** The latencies and failures of the requests in one phase of a test. */
     private static final class Phase {
         private final List<Long> latenciesMicros = new ArrayList<>();
         private final List<String> failures = new ArrayList<>();
@@ -96,13 +96,13 @@ final class StrictQuorumLoad implements AutoCloseable {
         this.scheduler = Executors.newScheduledThreadPool(clients);
     }
 
-    /** From now on requests go to these nodes, and none is left at another. */
+    /** Sends future requests to these nodes, and waits for the requests in flight. */
     void useNodes(int... nodes) {
         targetNodes = nodes;
         clients.forEach(Client::awaitCurrentRequest);
     }
 
-    /** What follows belongs to a phase of this name. */
+    /** Attributes subsequent requests to a new phase. The first call starts the clients. */
     void startPhase(String name) {
         boolean isFirstPhase = phases.isEmpty();
         Phase next = new Phase();
@@ -117,7 +117,7 @@ final class StrictQuorumLoad implements AutoCloseable {
         }
     }
 
-    /** Has so many requests made in a phase of their own. */
+    /** Starts a phase, and waits until it has the given number of requests. */
     void runPhase(String name, int requests) {
         startPhase(name);
         Phase running = phases.get(name);
@@ -129,13 +129,13 @@ final class StrictQuorumLoad implements AutoCloseable {
                                 || firstError.get() != null);
     }
 
-    /** Has each client end the request that it has begun, and begin no other. */
+    /** Stops the clients after their current requests. */
     void stop() throws InterruptedException {
         scheduler.shutdown();
         assertThat(scheduler.awaitTermination(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
     }
 
-    /** Makes one request each time that it is run. Whatever it throws ends it. */
+    /** Sends one request per run. Any exception stops the load. */
     private final class Client implements Runnable {
         private final int clientIndex;
         private final int clientCount;
@@ -180,9 +180,7 @@ final class StrictQuorumLoad implements AutoCloseable {
         return request;
     }
 
-    /**
-     * Sends it, and notes what became of it in the phase in which it began; null where it failed.
-     */
+    /** Records the result in the phase in which the request began. Returns null if it failed. */
     private @Nullable HttpResponse<String> send(HttpRequest request) throws InterruptedException {
         long startNanos = System.nanoTime();
         Phase startPhase = phase;
@@ -237,7 +235,7 @@ final class StrictQuorumLoad implements AutoCloseable {
         }
     }
 
-    /** The greatest number among the siblings. */
+    /** Returns 0 if the key is absent. */
     private static long maxSiblingValue(HttpResponse<String> response) {
         if (response.statusCode() == 404) {
             return 0;
@@ -253,7 +251,7 @@ final class StrictQuorumLoad implements AutoCloseable {
         return response.body().getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Reads every key once more. */
+    /** Stops the load, and checks every key with a final read. */
     void assertNoLostOrStaleValues() throws InterruptedException {
         stop();
         assertThat(firstError.get()).isNull();
@@ -270,7 +268,7 @@ final class StrictQuorumLoad implements AutoCloseable {
                         name,
                         String.format(
                                 Locale.ROOT,
-                                "%d requests, %d failed; p50 %d us, p99 %d us, %.2f of the quiet p99",
+                                "%d requests, %d failed; p50 %d us, p99 %d us, %.2f x baseline p99",
                                 results.requests(),
                                 results.failures().size(),
                                 results.percentileMicros(0.5),
@@ -280,9 +278,8 @@ final class StrictQuorumLoad implements AutoCloseable {
     }
 
     /**
-     * No request failed but those that a killed process took with it.
-     *
-     * @param phaseWithKill the phase in which one was killed, or an empty text
+     * @param phaseWithKill the phase in which a node was killed and requests may fail, or an empty
+     *     string
      */
     void assertNoFailuresExceptIn(String phaseWithKill) {
         phases.forEach((name, results) -> {

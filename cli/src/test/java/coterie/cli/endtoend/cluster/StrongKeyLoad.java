@@ -28,7 +28,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Clients that read and change a few strong keys at any node, and the histories of these keys. */
+/**
+ * Clients that read and write a few strong keys through all nodes, and record each key's history
+ * for a linearizability check.
+ */
 final class StrongKeyLoad implements AutoCloseable {
 
     private static final int KEYS = 4;
@@ -50,11 +53,11 @@ final class StrongKeyLoad implements AutoCloseable {
         }
     }
 
-    /** Returns once so many more requests have had an answer. */
+    /** Waits until this many additional requests have completed without a failure. */
     void awaitResponses(int count) {
         int target = completed.get() + count;
         PartitionableCluster.await(
-                count + " more requests are answered",
+                count + " more requests complete",
                 () -> {
                     retryPermits.drainPermits();
                     retryPermits.release(CLIENTS);
@@ -76,8 +79,8 @@ final class StrongKeyLoad implements AutoCloseable {
             }
             if (outcome instanceof Failure) {
                 retryPermits
-                        .acquireUninterruptibly(); // or a dead node's clients would fill the
-                                                   // history
+                        .acquireUninterruptibly(); // otherwise a dead node's clients would flood
+                                                   // the history
             } else {
                 completed.incrementAndGet();
             }
@@ -138,7 +141,7 @@ final class StrongKeyLoad implements AutoCloseable {
                 isUnknown ? Failure.Outcome.UNKNOWN : Failure.Outcome.NOTHING_DONE);
     }
 
-    /** Ends the load, and says which answers no order explains. */
+    /** Stops the load, and returns the linearizability violations. */
     List<String> stopAndFindViolations() throws ExecutionException, InterruptedException {
         close();
         for (Future<?> client : clients) {

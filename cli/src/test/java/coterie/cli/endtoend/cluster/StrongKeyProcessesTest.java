@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Strong keys, transactions and locks on nodes in processes of their own, which die, stand still
- * and are cut off.
+ * Tests strong keys, transactions and locks on node processes that are killed, paused and
+ * partitioned.
  */
 @Timeout(600)
 @Tag("ci")
@@ -141,7 +141,7 @@ class StrongKeyProcessesTest {
         }
     }
 
-    /** The manual's way out where two of three machines are gone permanently. */
+    /** Follows the documented recovery from the permanent loss of two of three machines. */
     @Test
     @Tag("long")
     @Tag("processes")
@@ -152,12 +152,12 @@ class StrongKeyProcessesTest {
             for (int node = 0; node < NODES; node++) {
                 int index = node;
                 await(
-                        "it takes part",
+                        "the node serves all its strong partitions",
                         () -> strongStatistic(cluster, index, "learningPartitions") == 0);
             }
             assertThat(put(cluster.client(0), "kept", Map.of())).isEqualTo(204);
             await(
-                    "the cluster has an id of its own",
+                    "the cluster has a unique id",
                     () -> cluster.getJson(0, "/v1/node").path("uptimeSeconds").asInt() > 10);
             String id = cluster.getJson(0, "/v1/cluster").path("cluster").asText();
             IntStream.range(0, NODES).forEach(cluster::kill);
@@ -175,7 +175,7 @@ class StrongKeyProcessesTest {
             assertThat(cluster.join(1, 0).nextLine()).startsWith("ready ");
             run(cluster, 0, "remove", "n3", "--force");
             await(
-                    "status tells of the loss",
+                    "status reports the loss",
                     () -> run(cluster, 0, "status").contains("n2 finds too few replicas of 64"));
             assertThat(cluster.client(1).get("/v1/strong/b/k").status()).isEqualTo(503);
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Founders in zones of their own, each in a process of its own. */
+/** Tests initial members that run as separate processes in different zones. */
 @Timeout(180)
 @Tag("ci")
 class ZonesProcessesTest {
@@ -73,11 +73,11 @@ class ZonesProcessesTest {
             for (int node = 0; node < NODES; node++) {
                 int index = node;
                 await(
-                        "all know all zones",
+                        "the node knows every member's zone",
                         () -> zones(index).equals(List.of("zone-0", "zone-1", "zone-0")));
             }
             await(
-                    "nothing is under way",
+                    "no ring change is in progress",
                     () ->
                             cluster(0).path("change").isMissingNode()
                                     || cluster(0).path("change").isNull());

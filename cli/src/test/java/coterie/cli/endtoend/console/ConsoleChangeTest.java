@@ -87,7 +87,7 @@ class ConsoleChangeTest {
         }
     }
 
-    /** Runs the command that the page gives. */
+    /** Runs the join command that the console displays. */
     private static NodeUnderTest join(Browser browser, Path directory) {
         List<Integer> ports = NodeUnderTest.freePorts(2);
         browser.type("HTTP address", "127.0.0.1:" + ports.get(0));

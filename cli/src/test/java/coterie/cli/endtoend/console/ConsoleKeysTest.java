@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.openqa.selenium.Keys;
 
-/** The console shows and writes what clients have stored, whatever that is. */
+/** Tests that the console displays and edits arbitrary stored keys and values safely. */
 @Tag("ci")
 class ConsoleKeysTest extends ConsoleFixture {
 
@@ -164,12 +164,12 @@ class ConsoleKeysTest extends ConsoleFixture {
             put(
                     space + "/pages/p",
                     "text/html",
-                    "<title>still</title>" + XSS_PAYLOAD.replace("alert(1)", "1"));
+                    "<title>unchanged</title>" + XSS_PAYLOAD.replace("alert(1)", "1"));
 
             browser.open(cluster.url(0) + "/v1/" + space + "/pages/p");
 
             assertThat(browser.runScript("return document.title + ' ' + origin"))
-                    .isEqualTo("still null");
+                    .isEqualTo("unchanged null");
             assertThat(browser.consoleErrors()).allMatch(error -> error.contains("sandbox"));
         }
     }

@@ -22,8 +22,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A benchmark that reports what the console costs, and a check of its advice against what clients
- * observe. Each node has its own process. The figures need a quiet machine.
+ * Measures the web console's render time and CPU overhead, and checks its quorum advisor against
+ * the stale reads that clients observe. Each node runs in its own process. The measurements need an
+ * otherwise idle machine.
  */
 @Tag("long")
 @Tag("load")
@@ -31,7 +32,10 @@ class ConsoleOverheadTest {
 
     private static final int SAMPLE_SECONDS = 30;
 
-    /** The median of three spans, in percent of a core, since a young node still compiles. */
+    /**
+     * Returns CPU usage in percent of a core. Takes the median of three samples, because of JIT
+     * warm-up.
+     */
     private static double cpuPercent(PartitionableCluster cluster) {
         ProcessHandle node =
                 ProcessHandle.of(cluster.getJson(0, "/v1/node").get("pid").asLong()).orElseThrow();
@@ -40,7 +44,7 @@ class ConsoleOverheadTest {
                             Duration before = node.info().totalCpuDuration().orElseThrow();
                             long startNanos = System.nanoTime();
                             PartitionableCluster.await(
-                                    "the span is over",
+                                    "the sampling period is over",
                                     () ->
                                             System.nanoTime() - startNanos
                                                     > TimeUnit.SECONDS.toNanos(SAMPLE_SECONDS));
@@ -64,7 +68,7 @@ class ConsoleOverheadTest {
             double cpuWithoutConsole = cpuPercent(cluster);
             try (Browser browser = new Browser()) {
                 browser.open(cluster.url(0));
-                browser.awaitText("3 replicas, all sound");
+                browser.awaitText("3 replicas, all healthy");
                 long drawnMillis =
                         (Long)
                                 Objects.requireNonNull(
@@ -74,7 +78,7 @@ class ConsoleOverheadTest {
 
                 System.out.printf(
                         Locale.ROOT,
-                        "drawn after %d ms; %.2f %% of a core alone, %.2f %% watched%n",
+                        "drawn after %d ms; %.2f %% of a core idle, %.2f %% with the console%n",
                         drawnMillis,
                         cpuWithoutConsole,
                         cpuWithConsole);

@@ -54,7 +54,7 @@ class ConsoleTest extends ConsoleFixture {
 
         String countColoursScript =
                 "return new Set([...document.querySelectorAll('.ring path')]"
-                        + ".map((one) => one.classList[0]).filter((name) => /c\\d/.test(name))).size";
+                        + ".map((element) => element.classList[0]).filter((name) => /c\\d/.test(name))).size";
         assertThat(browser.runScript(countColoursScript)).isEqualTo(4L);
         browser.press("Colour by zone");
         assertThat(browser.runScript(countColoursScript)).isEqualTo(1L);
@@ -78,12 +78,12 @@ class ConsoleTest extends ConsoleFixture {
                         (Long)
                                 browser.runScript(
                                         entriesScript
-                                                + ".reduce((sum, one) => sum + one.encodedBodySize + 600, 0)"))
+                                                + ".reduce((sum, entry) => sum + entry.encodedBodySize + 600, 0)"))
                 .isBetween(30_000L, 250_000L);
         assertThat(
                         browser.runScript(
                                 entriesScript
-                                        + ".every((one) => one.name.startsWith(location.origin))"))
+                                        + ".every((element) => element.name.startsWith(location.origin))"))
                 .isEqualTo(true);
     }
 
@@ -98,7 +98,7 @@ class ConsoleTest extends ConsoleFixture {
         assertThat(browser.consoleErrors()).isNotEmpty();
     }
 
-    /** A key of which the node that serves the page is the first primary. */
+    /** Finds a key whose first primary is n1, which serves the page. */
     private String keyOfFirstNode(String prefix) {
         return IntStream.range(0, 1_000)
                 .mapToObj(number -> prefix + number)

@@ -27,7 +27,7 @@ class ExpiryProcessesTest {
             ApiClient api = cluster.client(0);
             for (String keySpacePath : KEY_SPACE_PATHS) {
                 await(
-                        "it is written",
+                        "the write succeeds",
                         () ->
                                 api.request(
                                                         "PUT",
@@ -39,7 +39,7 @@ class ExpiryProcessesTest {
                                                 .status()
                                         == 204);
                 await(
-                        "it is written",
+                        "the write succeeds",
                         () ->
                                 api.request(
                                                         "PUT",

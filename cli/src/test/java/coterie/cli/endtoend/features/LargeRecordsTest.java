@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Small requests whose records together are several times a node's heap. */
+/** Tests concurrent reads whose responses add up to several times a node's heap. */
 @Tag("ci")
 class LargeRecordsTest {
 
@@ -44,12 +44,12 @@ class LargeRecordsTest {
                         .as("R = %d", r)
                         .containsOnly("HTTP/1.1 300", "HTTP/1.1 429");
                 PartitionableCluster.await(
-                        "n1 serves it again", () -> client.get(PATH).status() == 300);
+                        "n1 serves the key again", () -> client.get(PATH).status() == 300);
             }
         }
     }
 
-    /** The node stands still while the requests are sent, so that it finds them all together. */
+    /** Pauses the node while the requests are sent, so that it receives them all at once. */
     private static List<String> readConcurrently(PartitionableCluster cluster, int r)
             throws IOException {
         NodeUnderTest node = Objects.requireNonNull(cluster.process(0));

@@ -18,13 +18,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Counters through {@code kill -9} and network partitions of real nodes. */
+/** Tests map counters under {@code kill -9} and network partitions of real nodes. */
 class MapProcessesTest {
 
     private static final int CLIENTS = 32;
     private static final int FAULTS = 6;
 
-    /** A key takes 10,000 request ids until they are folded, and is slow long before that. */
+    /** A key can hold 10,000 recent request ids, but becomes slow long before that. */
     private static final int IDS_PER_KEY = 50;
 
     @TempDir private Path directory;

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Sessions that wander over nodes in processes of their own, with no hints to hide what a replica
- * missed.
+ * Tests sessions whose requests go to random node processes. Hints are disabled, so that a replica
+ * that misses a write stays stale.
  */
 @Timeout(300)
 @Tag("ci")
@@ -67,7 +67,7 @@ class SessionProcessesTest {
         }
     }
 
-    /** The bucket's own R and W promise nothing. */
+    /** Uses R = W = 1, so that only session consistency prevents stale reads. */
     private static void setReplicaCount(PartitionableCluster cluster, int n) {
         byte[] body = ("{\"n\":" + n + ",\"r\":1,\"w\":1}").getBytes(UTF_8);
         PartitionableCluster.await(

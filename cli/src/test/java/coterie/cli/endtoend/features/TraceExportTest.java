@@ -111,12 +111,12 @@ class TraceExportTest {
     void settingsOverrideTheVariables() {
         logAfterARequest(
                 Map.of(
-                        "COTERIE_TRACES_ENDPOINT", url + "/own",
+                        "COTERIE_TRACES_ENDPOINT", url + "/from-setting",
                         "COTERIE_TRACES_PERCENT", "100",
                         "OTEL_EXPORTER_OTLP_PROTOCOL", "grpc",
                         "OTEL_TRACES_SAMPLER", "always_off"),
                 "Failed to export");
-        assertThat(received.peek()).startsWith("/own ").doesNotContain("unknown_service");
+        assertThat(received.peek()).startsWith("/from-setting ").doesNotContain("unknown_service");
     }
 
     @Test

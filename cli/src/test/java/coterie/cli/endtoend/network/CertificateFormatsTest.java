@@ -22,7 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Certificates and keys as OpenSSL and CAs issue them. Each test starts with the manual's files.
+ * Tests the certificate and key formats that OpenSSL and CAs produce. Each test starts with files
+ * created by the commands in {@code docs/security.md}.
  */
 @Tag("ci")
 class CertificateFormatsTest {
@@ -81,7 +82,7 @@ class CertificateFormatsTest {
                 "--config=" + settings(extraYaml));
     }
 
-    /** Python 3.13 verifies with this flag. */
+    /** Python 3.13 applies the equivalent of {@code -x509_strict} by default. */
     @Test
     void documentedCertificatesPassStrictVerification() throws Exception {
         run("openssl verify -x509_strict -purpose sslserver -CAfile ca.pem n1.pem");
@@ -141,7 +142,7 @@ class CertificateFormatsTest {
             assertThat(cluster.run(1, "get", "b", "k", ca + "ca.pem").status()).isEqualTo(1);
             run(web.formatted("later"));
             await(
-                    "it is renewed",
+                    "the certificate is renewed",
                     () -> cluster.run(1, "get", "b", "k", ca + "later.pem").status() == 0);
         }
     }

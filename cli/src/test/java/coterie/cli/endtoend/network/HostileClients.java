@@ -11,14 +11,14 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
-/** What idle and hostile clients send. */
+/** Payloads and behaviors for simulating idle and hostile clients. */
 final class HostileClients {
 
     private static final int FRAME_BYTES = 0x4000;
 
     private HostileClients() {}
 
-    /** What one of the crowd does once it is connected. */
+    /** What a client does once it is connected. */
     interface Behavior {
         void onConnect(Socket socket) throws IOException;
     }
@@ -57,7 +57,7 @@ final class HostileClients {
         return Arrays.copyOf(new byte[] {22, 3, 3, 0x40, 0}, 5 + FRAME_BYTES - 1);
     }
 
-    /** The preface of HTTP/2, empty settings, and two frames of a head that needs a third. */
+    /** The HTTP/2 preface, empty settings, and two header frames without END_HEADERS. */
     static byte[] incompleteHttp2Headers() {
         byte[] preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(UTF_8);
         return ByteBuffer.allocate(preface.length + 3 * 9 + 2 * FRAME_BYTES)

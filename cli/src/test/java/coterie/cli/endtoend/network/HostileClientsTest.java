@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A node with a heap of 256 MiB among 10,000 connections that are idle, or hostile. It needs {@code
- * ulimit -n} above that. Another client's requests must all succeed; their latency is reported.
+ * Tests a node with a 256 MiB heap under 10,000 idle or hostile connections, so {@code ulimit -n}
+ * must be higher than that. A normal client's requests must all succeed; their latency is reported.
  */
 @Tag("long")
 @Tag("load")
@@ -50,9 +50,9 @@ class HostileClientsTest {
     void normalClientIsServedAndMemoryIsReleasedAfterwards() throws Exception {
         Map<String, Behavior> behaviors = new LinkedHashMap<>();
         behaviors.put("idle", sends(LIVENESS_REQUEST));
-        behaviors.put("slow heads", sends(PUT_HEADERS + "a:b\r\n".repeat(3_000)));
+        behaviors.put("slow headers", sends(PUT_HEADERS + "a:b\r\n".repeat(3_000)));
         behaviors.put(
-                "slow heads behind a request",
+                "slow headers after a request",
                 sends(LIVENESS_REQUEST + PUT_HEADERS + "a:b\r\n".repeat(300)));
         behaviors.put(
                 "slow bodies",
@@ -68,7 +68,8 @@ class HostileClientsTest {
                     sends(PUT_HEADERS + "Content-Length: 100\r\n\r\nx").onConnect(socket);
                     socket.shutdownOutput();
                 });
-        behaviors.put("far ahead", sends("GET /v1/kv/b/k HTTP/1.1\r\nHost: x\r\n\r\n".repeat(40)));
+        behaviors.put(
+                "deep pipelining", sends("GET /v1/kv/b/k HTTP/1.1\r\nHost: x\r\n\r\n".repeat(40)));
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 1).startAll()) {
             assertServesDespite(behaviors, cluster, cluster.client(0), 160);
         }
@@ -88,11 +89,11 @@ class HostileClientsTest {
         Map<String, Behavior> behaviors = new LinkedHashMap<>();
         behaviors.put("silent", _ -> {});
         behaviors.put("plain text", sends(LIVENESS_REQUEST));
-        behaviors.put("slow hellos", sends(HostileClients.incompleteTlsRecord()));
-        behaviors.put("hellos alone", sends(HostileClients.clientHello(tls)));
+        behaviors.put("incomplete ClientHello", sends(HostileClients.incompleteTlsRecord()));
+        behaviors.put("ClientHello only", sends(HostileClients.clientHello(tls)));
         behaviors.put("idle", sendsOverTls(tls, "http/1.1", LIVENESS_REQUEST.getBytes(UTF_8)));
         behaviors.put(
-                "slow heads of HTTP/2",
+                "slow HTTP/2 headers",
                 sendsOverTls(tls, "h2", HostileClients.incompleteHttp2Headers()));
         try (PartitionableCluster cluster =
                 new PartitionableCluster(
@@ -122,7 +123,7 @@ class HostileClientsTest {
         client.request("PUT", "/v1/kv/b/k", Map.of(), new byte[100]).requireSuccess();
         long baselineMicros = LongStream.generate(() -> medianMicros(client)).limit(6).toArray()[5];
         NodeUnderTest.Footprint before = node.footprint();
-        System.out.println("alone: " + baselineMicros + " us, " + before);
+        System.out.println("baseline: " + baselineMicros + " us, " + before);
         for (Map.Entry<String, Behavior> behavior : behaviors.entrySet()) {
             List<Socket> sockets = new ArrayList<>();
             try {
@@ -131,7 +132,7 @@ class HostileClientsTest {
                     try {
                         behavior.getValue().onConnect(sockets.getLast());
                     } catch (SocketException | SSLException _) {
-                        // The node may cut off those of the crowd, and nobody else.
+                        // The node is allowed to close hostile connections.
                     }
                 }
                 long loadedMicros = medianMicros(client);
@@ -146,14 +147,15 @@ class HostileClientsTest {
                     socket.close();
                 }
             }
-            PartitionableCluster.await("they are gone", () -> sumOfResourceGauges(client) < 5);
+            PartitionableCluster.await(
+                    "the connections are released", () -> sumOfResourceGauges(client) < 5);
         }
         NodeUnderTest.Footprint after = node.footprint();
         System.out.println("afterwards: " + after);
         assertThat(after.liveHeapMiB()).isLessThan(before.liveHeapMiB() + 16);
     }
 
-    /** From another address than the client that is measured. */
+    /** Uses a different source address from the normal client. */
     private static Socket connect(int port) throws IOException {
         Socket socket =
                 new Socket(

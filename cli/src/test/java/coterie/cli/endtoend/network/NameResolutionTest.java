@@ -66,7 +66,8 @@ class NameResolutionTest {
         assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
         Path hosts = Files.move(pipe, directory.resolve("hosts"), ATOMIC_MOVE);
 
-        // Opening the pipe waits for a lookup, which then waits until the pipe is closed.
+        // Opening the named pipe blocks until the node starts a name lookup. That lookup then hangs
+        // until the pipe is closed.
         try (OutputStream _ = Files.newOutputStream(hosts)) {
             assertThat(api.get("/health/live").status()).isEqualTo(200);
             assertThat(api.get("/v1/node").status()).isEqualTo(200);

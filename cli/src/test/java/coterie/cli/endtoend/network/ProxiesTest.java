@@ -33,7 +33,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A cluster behind real proxies, with their usual settings and with those of the manual. */
+/**
+ * Tests a cluster behind nginx and HAProxy, both with typical settings and with those in {@code
+ * docs/proxies.md}.
+ */
 @Tag("ci")
 @Timeout(120)
 class ProxiesTest {
@@ -52,7 +55,8 @@ class ProxiesTest {
         for (int node = 0; node < 3; node++) {
             ApiClient api = cluster.api(node);
             PartitionableCluster.await(
-                    "there are strong keys", () -> api.get("/v1/strong/b/none").status() == 404);
+                    "strong keys are available",
+                    () -> api.get("/v1/strong/b/none").status() == 404);
         }
     }
 
@@ -146,7 +150,7 @@ class ProxiesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"USUAL_NGINX, 412", "DOCUMENTED_NGINX, 204", "DOCUMENTED_HAPROXY, 502"})
+    @CsvSource({"TYPICAL_NGINX, 412", "DOCUMENTED_NGINX, 204", "DOCUMENTED_HAPROXY, 502"})
     void aStoredWriteWhoseResponseIsLostNeverGets412WithTheDocumentedSettings(
             Setup setup, int status) throws Exception {
         try (ServerSocket lossyRelay = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
@@ -192,7 +196,10 @@ class ProxiesTest {
         }
     }
 
-    /** Browsers send no Fetch metadata to a name like {@code kv.test} over plain HTTP. */
+    /**
+     * Browsers send no {@code Sec-Fetch-*} headers to a host such as {@code kv.test} over plain
+     * HTTP.
+     */
     @Test
     void consoleWorksOverPlainHttpAndOtherOriginsCannotLoadValuesAsScripts() throws Exception {
         send("PUT", cluster.url(0) + "/v1/strong/accounts/ada", "1".repeat(100));

@@ -16,7 +16,7 @@ import java.util.Objects;
 /** An nginx or HAProxy process on a loopback port, in front of three addresses. */
 final class ReverseProxy implements AutoCloseable {
 
-    /** How the proxy is configured. */
+    /** The proxy and its configuration: a typical one, or the one in {@code docs/proxies.md}. */
     enum Setup {
         TYPICAL_NGINX,
         TYPICAL_HAPROXY,
@@ -43,7 +43,10 @@ final class ReverseProxy implements AutoCloseable {
                 server n1 10.0.0.1:8101
             """;
 
-    /** One process that writes only below its prefix, and compresses every type. */
+    /**
+     * Runs nginx as a single process that writes only inside its prefix directory, and compresses
+     * every content type.
+     */
     private static final String NGINX_MAIN =
             """
             daemon off; master_process off; pid nginx.pid; error_log stderr;

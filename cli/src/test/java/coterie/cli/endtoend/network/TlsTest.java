@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster with TLS on both ports, as its operator and its clients meet it. */
+/** Tests a cluster with TLS on both the client port and the peer port. */
 @Tag("ci")
 class TlsTest {
 
@@ -116,7 +116,7 @@ class TlsTest {
             X509Bundle renewed = nodeCa.issueCertificate("n3", "n2", "n1");
             writeCertificateAndKey("node", renewed);
             await(
-                    "the new certificate is shown",
+                    "the new certificate is served",
                     () ->
                             serverCertificate(cluster.url(1), "TLSv1.3")
                                     .equals(renewed.getCertificate()));
@@ -132,17 +132,17 @@ class TlsTest {
                                     "v",
                                     ca,
                                     "--cert",
-                                    file("own.pem"),
+                                    file("client.pem"),
                                     "--cert-key",
-                                    file("own.key"));
+                                    file("client.key"));
 
             writeCertificateAndKey("own", clientCa.issueCertificate("root"));
             assertThat(put.apply("carts").err())
-                    .as("a token's name")
+                    .as("a certificate whose CN is the name of an access token")
                     .contains("'root' has no role");
             writeCertificateAndKey(
-                    "own", TestCertificateAuthority.named("clients").issueCertificate("shop"));
-            assertThat(put.apply("carts").status()).as("another authority").isEqualTo(1);
+                    "client", TestCertificateAuthority.named("clients").issueCertificate("shop"));
+            assertThat(put.apply("carts").status()).as("an untrusted CA").isEqualTo(1);
             writeCertificateAndKey("own", clientCa.issueCertificate("shop"));
             put.apply("carts").assertSuccess();
             assertThat(put.apply("bank").err()).startsWith("forbidden");
@@ -161,7 +161,9 @@ class TlsTest {
             assertSpeaksHttp2(cluster.url(1), token.strip());
 
             cluster.run(2, "token", "revoke", "shop", ca, root).assertSuccess();
-            await("n2 has heard of it", () -> put.apply("carts").err().startsWith("unauthorized"));
+            await(
+                    "n2 has applied the revocation",
+                    () -> put.apply("carts").err().startsWith("unauthorized"));
         }
     }
 
@@ -198,7 +200,7 @@ class TlsTest {
                                 .trust(directory.resolve("ca.pem"))
                                 .build());
         await(
-                name + " is right",
+                name + " has the expected value",
                 () ->
                         condition.test(
                                 MetricsScrape.of(new String(client.get("/metrics").body(), UTF_8))
@@ -230,7 +232,7 @@ class TlsTest {
                         new Socket(
                                 InetAddress.getLoopbackAddress(),
                                 URI.create(cluster.url(0)).getPort())) {
-            // The head takes two frames, and the body many.
+            // The headers need two frames, and the body needs many.
             HttpRequest large =
                     HttpRequest.newBuilder(URI.create(cluster.url(0) + "/v1/kv/b/k"))
                             .header("Padding", "~".repeat(20_000))

@@ -69,7 +69,10 @@ final class ExpectedContents {
         assertThat(bucket.path("conflict").asText()).isEqualTo("last-write-wins");
     }
 
-    /** What clients of the release may still hold: ETags, access and fencing tokens, a context. */
+    /**
+     * Checks state that clients of the release may still hold: ETags, access and fencing tokens,
+     * and a context.
+     */
     void assertVersionsTokensAndLocks() throws Exception {
         for (Map.Entry<String, JsonNode> key : expected.required("versions").properties()) {
             assertThat(send("GET", key.getKey(), Map.of(), null).etag())

@@ -79,7 +79,7 @@ class MixedClusterTest {
                 assertNewFeaturesAreDisabled(cluster);
                 restart(cluster, load, 1, null);
                 await(
-                        "there are strong keys",
+                        "strong keys are available",
                         () -> cluster.client(1).get("/v1/strong/b/k").status() == 404);
                 assertAllKeysReadableAt(cluster, 0, 1, 2, 3);
                 System.out.println(load.stopAndAssertPassed());
@@ -100,7 +100,7 @@ class MixedClusterTest {
             }
             cluster.startAll();
             await(
-                    "there are strong keys",
+                    "strong keys are available",
                     () -> cluster.client(0).get("/v1/strong/b/k").status() == 404);
             try (VerifyLoad load = startLoad(cluster, true)) {
                 writeThroughAll(cluster, "released", 0, 1, 2);
@@ -175,7 +175,7 @@ class MixedClusterTest {
             for (int i = 0; i < 30; i++) {
                 String key = "/v1/strong/b/" + i;
                 await(
-                        "it is written",
+                        "the write succeeds",
                         () -> api.request("PUT", key, Map.of(), new byte[1]).status() == 204);
                 int status = api.request("DELETE", key, Map.of("If-Match", "*"), null).status();
                 assertThat(api.get(key).status()).isEqualTo(status == 204 ? 404 : 200);
@@ -257,7 +257,10 @@ class MixedClusterTest {
         }
     }
 
-    /** A rolling restart waits for this, so old and new nodes must read each other's reports. */
+    /**
+     * A rolling restart waits for the "safe" verdict, so old and new nodes must understand each
+     * other's health reports.
+     */
     private static void awaitSafe(PartitionableCluster cluster) {
         for (int node : List.of(0, 1)) {
             await(
@@ -300,7 +303,7 @@ class MixedClusterTest {
         assertThat(Objects.requireNonNull(cluster.process(1)).nextLine()).contains(reason);
     }
 
-    /** The old node gets single requests, and the new one batches. */
+    /** The commands send individual requests to the old node, and batches to the upgraded node. */
     private void assertImportAndExportAgree(PartitionableCluster cluster, int old, int upgraded)
             throws IOException {
         Path rows =

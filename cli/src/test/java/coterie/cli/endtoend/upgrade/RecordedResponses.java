@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Repeats the requests in a release's {@code expected.json}, and compares the responses, which may
- * have gained fields. Each entry is {@code [[method, path, body, headers], [status, body]]}.
+ * have gained fields. Each entry is {@code [[method, path, body, headers], [status, body]]}. The
+ * section "always" covers data that the release's backups also contain, and "after the backups"
+ * covers later writes.
  */
 final class RecordedResponses {
 
@@ -36,7 +38,10 @@ final class RecordedResponses {
         recorded.required(section).forEach(entry -> assertResponse(entry, Set.of("context")));
     }
 
-    /** An export has neither versions nor tables. */
+    /**
+     * Ignores versions and skips DynamoDB requests (path "/"), because an import restores neither
+     * versions nor tables.
+     */
     void assertSameAfterImport() {
         for (JsonNode entry : recorded.required("always")) {
             if (!entry.at("/0/1").asText().equals("/")) {

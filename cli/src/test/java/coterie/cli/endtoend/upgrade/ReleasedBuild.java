@@ -27,7 +27,7 @@ final class ReleasedBuild {
     /**
      * Returns the class path of a node of that version.
      *
-     * @param jars the directory in which that version's launcher collects them
+     * @param jars the directory in which that version's launcher collects its jars
      */
     static String classPath(String version, String jars) throws IOException, InterruptedException {
         Path clone = Files.createDirectories(BUILDS).resolve(version);

@@ -33,7 +33,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Everything that a released version stored opens whole. */
+/**
+ * Tests that this build reads the data directories, backups and exports of every released version.
+ */
 class ReleasedVersionsTest {
 
     private static final List<String> BUCKETS = List.of("cities", "notes", "hinted", "lww");
@@ -68,20 +70,23 @@ class ReleasedVersionsTest {
         List<String> urls = start("data");
         for (String url : List.of(urls.getFirst(), urls.getLast())) {
             PartitionableCluster.await(
-                    url + " has all", () -> exportedContents(url).equals(expected));
+                    url + " returns all values", () -> exportedContents(url).equals(expected));
         }
         JsonNode bucket = new ApiClient(urls.get(1)).getJson("/v1/buckets/lww");
         assertThat(bucket.path("n").asInt()).isEqualTo(2);
         assertThat(bucket.path("conflict").asText()).isEqualTo("last-write-wins");
         ApiClient first = new ApiClient(urls.getFirst());
         PartitionableCluster.await(
-                "they take strong keys",
+                "strong keys are available",
                 () ->
                         first.request("PUT", "/v1/strong/b/k", Map.of(), new byte[1]).status()
                                 == 204);
     }
 
-    /** As {@code kill -9} left them; also with strong keys, a transaction, a lock and tokens. */
+    /**
+     * The directories were captured after {@code kill -9}. They also have strong keys, a
+     * transaction, a lock and tokens.
+     */
     @Test
     void dataDirectoriesOfVersion020OpenWithAllData() throws Exception {
         unpack("0.2.0");
@@ -114,7 +119,8 @@ class ReleasedVersionsTest {
     }
 
     /**
-     * As {@code kill -9} left them; with maps, expiry, collections, a feed and an indexed table.
+     * The directories were captured after {@code kill -9}. They have maps, expiry, collections, a
+     * feed and an indexed table.
      */
     @Test
     void dataDirectoriesOfVersion030OpenWithAllData() throws Exception {
@@ -207,7 +213,7 @@ class ReleasedVersionsTest {
         return record.path("bucket").asText() + "/" + record.path("key").asText();
     }
 
-    /** Type and value of a sibling, with the members of objects in the order of their names. */
+    /** Formats a sibling's type and value, with JSON fields sorted by name. */
     private static String describe(JsonNode sibling, String... fields) {
         for (String field : fields) {
             if (sibling.has(field)) {

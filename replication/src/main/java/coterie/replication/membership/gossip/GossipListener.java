@@ -6,18 +6,18 @@ import coterie.ring.NodeId;
 /** Receives what gossip learns about other members. */
 public interface GossipListener {
 
-    /** This node's view of a member has changed. At first everybody counts as reachable. */
+    /** Called when a member becomes reachable or unreachable. All members start as reachable. */
     void onReachabilityChanged(NodeId member, boolean reachable);
 
     /**
-     * A member has said how old its oldest hint is.
+     * Called when a member reports the age of its oldest hint.
      *
-     * @param pingSentAtNanos when it was asked, by this node's clock: what is said is true of a
-     *     moment after that
-     * @param ageMillis the age, or -1 where it holds no hint at all
+     * @param pingSentAtNanos when the ping was sent, by this node's clock; the report describes a
+     *     later moment
+     * @param ageMillis the age, or -1 if the member holds no hints
      */
     void onOldestHintReported(NodeId member, long pingSentAtNanos, long ageMillis);
 
-    /** Somebody goes by a newer ring than anybody heard of until now. */
+    /** Called when a message carries a higher ring epoch than any that this node has seen. */
     void onNewerEpoch(NodeId from, Epoch epoch);
 }

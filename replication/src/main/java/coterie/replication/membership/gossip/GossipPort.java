@@ -20,21 +20,17 @@ public interface GossipPort {
 
     RandomGenerator random();
 
-    /** Sends a message, with no promise that it arrives, arrives once, or in order. */
+    /** Sends a message, which may be lost, duplicated or reordered. */
     void send(NodeId to, Gossip message);
 
-    /** The ring that this node goes by. */
+    /** The epoch of this node's current ring. */
     Epoch epoch();
 
     /** How busy this node is, 0 to 255. */
     int load();
 
-    /**
-     * The age in milliseconds of the oldest hint that this node holds for anybody, or -1 if it
-     * holds none.
-     */
+    /** The age of the oldest hint that this node holds, or -1 if it holds none. */
     long oldestHintAgeMillis();
 
-    /** Counts what was done. */
     void recordEvent(Event event);
 }

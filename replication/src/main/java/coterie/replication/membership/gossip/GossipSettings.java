@@ -13,60 +13,65 @@ import java.util.Locale;
  */
 public record GossipSettings(long probeIntervalNanos, int maxHealthScore, int confirmations) {
 
-    /** Lifeguard's limit of the local health. */
+    /** Lifeguard's limit for the local health score. A higher score is less healthy. */
     public static final int MAX_HEALTH_SCORE = 8;
 
-    /** Lifeguard's K. With more, a thousand nodes wait for the last accuser only. */
+    /**
+     * Lifeguard's K: the number of confirmations that reduce a suspicion's timeout to the minimum.
+     * A larger value only delays detection, even with a thousand nodes.
+     */
     public static final int SUSPICION_CONFIRMATIONS = 2;
 
-    /** The share of an interval that a direct probe has for itself: a half. */
+    /** A direct probe times out after the probe interval divided by this number. */
     static final int DIRECT_PROBE_TIMEOUT_DIVISOR = 2;
 
-    /** How many others are asked to probe a member that did not answer. */
+    /** The number of members that are asked to ping a target after a direct probe has timed out. */
     static final int INDIRECT_PROBE_RELAYS = 3;
 
-    /** How many others a node tells at once that what is said of it is not true. */
+    /**
+     * The number of members that a node pings immediately when it starts or refutes a suspicion.
+     */
     static final int ANNOUNCE_FANOUT = 3;
 
     /**
-     * The shortest time-out of a suspicion, in probe intervals; one more for each power of ten of
-     * members, since a refutation then takes longer to get round.
+     * The base of the minimum suspicion timeout, in probe intervals. The timeout adds log10 of the
+     * member count, because a refutation takes longer to spread in a larger cluster.
      */
     static final int SUSPICION_INTERVALS = 3;
 
-    /** How many times as long the longest time-out of a suspicion is. */
+    /** The ratio of the maximum suspicion timeout to the minimum. */
     static final int MAX_SUSPICION_MULTIPLIER = 4;
 
-    /** How often a rumour is told, for each power of e of members: λ. */
+    /** SWIM's λ; see {@link #transmitLimit}. */
     static final int RETRANSMIT_MULTIPLIER = 3;
 
-    /** The most bytes that rumours take in a message. */
+    /** The maximum total size of the rumours piggybacked on one message. */
     public static final int MAX_RUMOUR_BYTES = 1_024;
 
-    /** Probe intervals between two push-pulls. */
+    /** The number of probe intervals between two full state reconciliations (push-pulls). */
     static final int PUSH_PULL_INTERVALS = 10;
 
     /**
-     * @throws IllegalArgumentException where a number is negative, or the interval not positive
+     * @throws IllegalArgumentException if a number is negative, or the interval is not positive
      */
     public GossipSettings {
         if (probeIntervalNanos < 1 || maxHealthScore < 0 || confirmations < 0) {
             throw new IllegalArgumentException(
                     String.format(
                             Locale.ROOT,
-                            "a probe every %d ns, health to %d, %d confirmations",
+                            "out of range: interval %d ns, max health score %d or confirmations %d",
                             probeIntervalNanos,
                             maxHealthScore,
                             confirmations));
         }
     }
 
-    /** All of Lifeguard's corrections, with so many nanoseconds between two probes. */
+    /** Returns the default settings, with all Lifeguard extensions enabled. */
     public static GossipSettings withProbeInterval(long probeIntervalNanos) {
         return new GossipSettings(probeIntervalNanos, MAX_HEALTH_SCORE, SUSPICION_CONFIRMATIONS);
     }
 
-    /** How often each node of a cluster tells a rumour. */
+    /** Returns how many times each node transmits a rumour. */
     static int transmitLimit(int memberCount) {
         return RETRANSMIT_MULTIPLIER * (int) Math.ceil(Math.log(memberCount + 1.0));
     }

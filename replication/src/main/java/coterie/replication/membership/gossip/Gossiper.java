@@ -20,7 +20,7 @@ import java.util.List;
  */
 public final class Gossiper {
 
-    /** No id of a request. */
+    /** Never equals a request id. */
     private static final long NO_PUSH_PULL = -1;
 
     private final GossipSettings settings;
@@ -33,8 +33,7 @@ public final class Gossiper {
     private long pendingPushPullId = NO_PUSH_PULL;
 
     /**
-     * @param self this node
-     * @param members all members, whether or not this node is named among them
+     * @param members all members, with or without this node
      */
     public Gossiper(
             NodeId self,
@@ -51,7 +50,7 @@ public final class Gossiper {
         this.prober = new Prober(settings, port, livenessTable, health);
     }
 
-    /** Begins to probe, somewhere within the first interval. */
+    /** Starts probing at a random time within the first interval. */
     public void start() {
         prober.start();
         long pushPullIntervalNanos =
@@ -62,9 +61,8 @@ public final class Gossiper {
     }
 
     /**
-     * From now on these are the members, whether or not this node is named among them. Those who
-     * are gone are forgotten without a word; new ones count as reachable, and are probed in their
-     * turn.
+     * Replaces the member list, which may include this node. Removed members are dropped without
+     * notifying the listener. New members start as reachable, and join the probe order.
      */
     public void setMembers(Collection<NodeId> members) {
         livenessTable.setMembers(members);
@@ -74,14 +72,14 @@ public final class Gossiper {
         }
     }
 
-    /** A connection to the member stands: it is asked at once whether it is there. */
+    /** Pings a member as soon as a connection to it is established. */
     public void onConnected(NodeId member) {
         prober.pingNow(member);
     }
 
     /**
-     * The connection to the member broke: this node cannot reach it, and doubts that others do. It
-     * is reachable again when it has answered a ping.
+     * Suspects a member whose connection broke, and marks it unreachable until it replies to a
+     * ping.
      */
     public void onDisconnected(NodeId member) {
         MemberLiveness liveness = livenessTable.get(member);
@@ -90,7 +88,6 @@ public final class Gossiper {
         }
     }
 
-    /** A message has come. */
     public void onMessage(NodeId from, Gossip message) {
         if (message.epoch().compareTo(highestEpoch) > 0) {
             highestEpoch = message.epoch();
@@ -141,7 +138,7 @@ public final class Gossiper {
         }
     }
 
-    /** Answers with the refutation, if the sender had heard ill of this node. */
+    /** Includes a refutation if the ping reports this node as suspect or dead. */
     private void replyToPing(NodeId from, Gossip.Ping ping) {
         boolean mustRefute =
                 ping.rumours().stream()
@@ -158,7 +155,7 @@ public final class Gossiper {
                         ping.id(), port.epoch(), port.load(), port.oldestHintAgeMillis(), rumours));
     }
 
-    /** Compares notes with somebody. */
+    /** Sends the digest of this node's state to a random peer, and schedules the next push-pull. */
     private void startPushPull(long intervalNanos) {
         NodeId peer = prober.randomHealthyMember();
         if (peer != null) {
@@ -179,7 +176,10 @@ public final class Gossiper {
         port.send(from, new Gossip.PushPullReply(push.id(), port.epoch(), digest, states));
     }
 
-    /** The other believed something else. If this node still does it says what, once. */
+    /**
+     * Merges the peer's state. If the digests still differ, sends this node's full state, at most
+     * once for each push-pull.
+     */
     private void onPushPullReply(NodeId from, Gossip.PushPullReply reply) {
         if (!reply.states().isEmpty()) {
             port.recordEvent(Event.LIVENESS_TABLES_EXCHANGED);
@@ -192,13 +192,13 @@ public final class Gossiper {
         }
     }
 
-    /** What is said of the member; of this node itself, and of strangers, nothing bad. */
+    /** Returns the member's gossiped state. This node itself and unknown nodes are always alive. */
     public Rumour.State stateOf(NodeId member) {
         MemberLiveness liveness = livenessTable.get(member);
         return liveness == null ? Rumour.State.ALIVE : liveness.rumour().state();
     }
 
-    /** The member's own number, as far as this node has heard. */
+    /** Returns the member's latest known incarnation. */
     public long incarnationOf(NodeId member) {
         MemberLiveness liveness = livenessTable.get(member);
         return liveness == null
@@ -206,7 +206,7 @@ public final class Gossiper {
                 : liveness.rumour().incarnation();
     }
 
-    /** How many intervals longer than usual its interval is now. */
+    /** Returns the {@link LocalHealth} score: the number of extra intervals between two probes. */
     public int healthScore() {
         return health.score();
     }
@@ -217,13 +217,13 @@ public final class Gossiper {
         return liveness == null || liveness.isReachable();
     }
 
-    /** How busy the member was when it last spoke to this node, 0 to 255; 0 if it never did. */
+    /** Returns the load that the member last reported, 0 to 255, or 0 if it has reported none. */
     public int loadOf(NodeId member) {
         MemberLiveness liveness = livenessTable.get(member);
         return liveness == null ? 0 : liveness.load();
     }
 
-    /** The newest ring that anybody was heard to go by, this node among them. */
+    /** Returns the highest ring epoch seen on any node, including this one. */
     public Epoch highestEpoch() {
         return highestEpoch;
     }

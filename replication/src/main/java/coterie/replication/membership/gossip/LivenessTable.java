@@ -27,7 +27,7 @@ final class LivenessTable {
     private final LocalHealth health;
     private final RumourQueue queue;
     private final List<MemberLiveness> peers = new ArrayList<>();
-    // Asked by name only; nobody walks through it.
+    // Only for lookups, so its iteration order does not matter.
     private final Map<NodeId, MemberLiveness> peersById = new HashMap<>();
     private final NavigableSet<NodeId> deadMembers = new TreeSet<>();
     private Rumour selfRumour;
@@ -50,8 +50,8 @@ final class LivenessTable {
     }
 
     /**
-     * From now on these are the members. What was believed of those who are gone is forgotten, and
-     * nobody is told of them; of new ones nothing bad is known.
+     * Replaces the member list. Drops the state and queued rumours of removed members. New members
+     * start as alive.
      */
     void setMembers(Collection<NodeId> members) {
         Set<NodeId> peerIds = new TreeSet<>(members);
@@ -73,7 +73,7 @@ final class LivenessTable {
         queue.setTransmitLimit(GossipSettings.transmitLimit(peers.size() + 1));
     }
 
-    /** Its suspicion's timers find nothing to settle. */
+    /** Also clears the member's suspicion, so that its pending timers do nothing. */
     private void remove(MemberLiveness liveness) {
         NodeId member = liveness.member();
         liveness.update(liveness.rumour(), null);
@@ -82,32 +82,31 @@ final class LivenessTable {
         queue.discard(member);
     }
 
-    /** Every other member. */
+    /** All members except this node. */
     List<MemberLiveness> peers() {
         return peers;
     }
 
-    /** Of a member, or null where it is none, or this node itself. */
+    /** Returns null for an unknown node and for this node itself. */
     @Nullable MemberLiveness get(NodeId member) {
         return peersById.get(member);
     }
 
-    /** Whether this is what is believed of a member now. */
+    /** Whether this exact entry is still in the table. */
     boolean contains(MemberLiveness liveness) {
         return peersById.get(liveness.member()) == liveness;
     }
 
-    /** Those that count as dead. */
     NavigableSet<NodeId> deadMembers() {
         return deadMembers;
     }
 
-    /** This node's own claim. */
+    /** The rumour that this node is alive, with its current incarnation. */
     Rumour selfRumour() {
         return selfRumour;
     }
 
-    /** Somebody says so. What is no news changes nothing; of a stranger nothing is believed. */
+    /** Applies a rumour, unless it is outdated or concerns an unknown node. */
     void apply(Rumour rumour) {
         if (rumour.member().equals(self)) {
             onRumourAboutSelf(rumour);
@@ -126,7 +125,7 @@ final class LivenessTable {
         }
     }
 
-    /** The member did not answer this node's probe. */
+    /** Suspects a member that this node failed to reach. */
     void suspect(MemberLiveness liveness) {
         if (!liveness.isDead()) {
             Rumour current = liveness.rumour();
@@ -134,7 +133,6 @@ final class LivenessTable {
         }
     }
 
-    /** The connection to the member broke. */
     void onDisconnected(MemberLiveness liveness) {
         boolean wasReachable = liveness.isReachable();
         liveness.onDisconnected(port.nanos());
@@ -142,7 +140,6 @@ final class LivenessTable {
         suspect(liveness);
     }
 
-    /** The member answered a ping that was sent then. */
     void onPingReply(MemberLiveness liveness, long pingSentAtNanos) {
         boolean wasReachable = liveness.isReachable();
         liveness.onPingReply(pingSentAtNanos);
@@ -175,13 +172,16 @@ final class LivenessTable {
         Suspicion suspicion = liveness.suspicion();
         if (suspicion != null && suspicion.confirm(rumour.reporter())) {
             port.recordEvent(Event.SUSPICION_CONFIRMED);
-            // Others count accusers as well, so each new one is told on.
+            // Other nodes count confirmations too, so each new one is gossiped.
             queue.add(rumour);
             scheduleTimeout(liveness, suspicion);
         }
     }
 
-    /** A timer for each accuser: the earlier ones find the suspicion settled, or fall behind. */
+    /**
+     * Declares the member dead at the suspicion's deadline. Each confirmation moves the deadline
+     * earlier and adds a timer. A timer does nothing if the suspicion has already ended.
+     */
     private void scheduleTimeout(MemberLiveness liveness, Suspicion suspicion) {
         port.schedule(
                 Math.max(0, suspicion.deadlineNanos() - port.nanos()),
@@ -201,9 +201,8 @@ final class LivenessTable {
     }
 
     /**
-     * This node hears of itself. It refutes what is bad by a higher incarnation, and takes the hint
-     * that it may be slow. Its predecessor's number is what it goes on from: it was the same
-     * member.
+     * Refutes a suspect or dead rumour with a higher incarnation, and treats it as a sign that this
+     * node is slow. Also adopts a higher incarnation left by an earlier run of this node.
      */
     private void onRumourAboutSelf(Rumour rumour) {
         boolean mustRefute =
@@ -225,8 +224,8 @@ final class LivenessTable {
     }
 
     /**
-     * What a message to the member tells: first what is said of the member, if that is bad, so that
-     * it can refute it (Lifeguard's buddy system).
+     * Takes the rumours to piggyback on a message to the member. If the member is suspect or dead,
+     * that rumour goes first so that the member can refute it (Lifeguard's buddy system).
      */
     List<Rumour> takeRumoursFor(NodeId member) {
         MemberLiveness liveness = peersById.get(member);
@@ -235,7 +234,10 @@ final class LivenessTable {
                 : takeRumours(liveness.rumour());
     }
 
-    /** What a message tells. */
+    /**
+     * Takes the rumours to piggyback on the next message, starting with the priority rumour if it
+     * is not null.
+     */
     List<Rumour> takeRumours(@Nullable Rumour priorityRumour) {
         RumourQueue.Batch batch = queue.take(priorityRumour, GossipSettings.MAX_RUMOUR_BYTES);
         if (batch.full()) {
@@ -245,8 +247,8 @@ final class LivenessTable {
     }
 
     /**
-     * All that this node believes: the newest rumour of every member. That a member is alive and
-     * never had to say so goes without saying.
+     * Returns the newest rumour about each member, except those in the initial state (alive at
+     * incarnation 0).
      */
     List<Rumour> nonInitialStates() {
         List<Rumour> states = new ArrayList<>();
@@ -262,8 +264,8 @@ final class LivenessTable {
     }
 
     /**
-     * A digest of {@link #nonInitialStates}, whoever said them: equal where equal things are
-     * believed, whatever their order.
+     * Returns a digest of {@link #nonInitialStates} that is independent of the rumours' order and
+     * reporters.
      */
     long digest() {
         long digest = 0;

@@ -20,7 +20,7 @@ final class LocalHealth {
         this.maxScore = maxScore;
     }
 
-    /** So many signs that this node is slow itself. */
+    /** Increases the score after signs that this node is slow. A score of 0 is healthy. */
     void degrade(int penalty) {
         int previousScore = score;
         score = Math.min(maxScore, score + penalty);
@@ -29,14 +29,14 @@ final class LocalHealth {
         }
     }
 
-    /** A sign that this node is quick enough. */
+    /** Decreases the score after a successful probe. */
     void improve() {
         if (score > 0 && --score == 0) {
             port.recordEvent(Event.LOCAL_HEALTH_RESTORED);
         }
     }
 
-    /** A time, stretched as this node's health demands. */
+    /** Lengthens a duration according to the score. */
     long scaleInterval(long nanos) {
         return nanos * (score + 1);
     }

@@ -31,7 +31,7 @@ final class MemberLiveness {
         return rumour;
     }
 
-    /** The time-out that runs, while the member is suspect. */
+    /** The current suspicion, or null if the member is not suspect. */
     @Nullable Suspicion suspicion() {
         return suspicion;
     }
@@ -50,18 +50,16 @@ final class MemberLiveness {
         return !isDead() && !disconnected;
     }
 
-    /** Whether nothing bad is known of the member. */
     boolean isHealthy() {
         return rumour.state() == Rumour.State.ALIVE && !disconnected;
     }
 
-    /** The connection to the member broke. */
     void onDisconnected(long nowNanos) {
         disconnected = true;
         disconnectedAtNanos = nowNanos;
     }
 
-    /** The member answered a ping; one from before the connection broke proves nothing. */
+    /** Marks the member as connected, unless the ping was sent before the connection broke. */
     void onPingReply(long pingSentAtNanos) {
         if (disconnected && pingSentAtNanos - disconnectedAtNanos >= 0) {
             disconnected = false;
@@ -81,10 +79,10 @@ final class MemberLiveness {
     }
 
     /**
-     * A fingerprint of the rumour, but for who says it. (The finalizer of SplitMix64, Steele et
-     * al., OOPSLA 2014.)
+     * Hashes the rumour without its reporter, using the SplitMix64 finalizer (Steele et al., OOPSLA
+     * 2014).
      */
-    @SuppressWarnings("EnumOrdinal") // append only, as the wire wants it
+    @SuppressWarnings("EnumOrdinal") // the wire format already makes the enum append-only
     long fingerprint() {
         long z =
                 nameHash + (rumour.incarnation() * 4 + rumour.state().ordinal() + 1) * GOLDEN_GAMMA;

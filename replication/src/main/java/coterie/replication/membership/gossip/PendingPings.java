@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 /** The pings that this node has sent and that await a response, oldest first. */
 final class PendingPings {
 
-    /** The most of them. */
     static final int MAX_PENDING = 256;
 
     private final long timeoutNanos;
@@ -18,17 +17,21 @@ final class PendingPings {
     /** The request of another node on whose behalf a ping was sent. */
     record RelayRequest(NodeId requester, long id) {}
 
-    /** A ping in flight. */
+    /**
+     * A ping in flight.
+     *
+     * @param relayRequest null if this node sent the ping for itself
+     */
     record SentPing(MemberLiveness target, long sentAtNanos, @Nullable RelayRequest relayRequest) {}
 
     /**
-     * @param timeoutNanos after which an answer is of no use any more
+     * @param timeoutNanos the age at which a pending ping may be discarded
      */
     PendingPings(long timeoutNanos) {
         this.timeoutNanos = timeoutNanos;
     }
 
-    /** Whether there is room for one more, after the oldest ones were given up. */
+    /** Discards expired pings, and returns whether another ping can be added. */
     boolean hasCapacity(long nowNanos) {
         Iterator<SentPing> oldestFirst = pingsById.values().iterator();
         while (oldestFirst.hasNext()
@@ -46,7 +49,10 @@ final class PendingPings {
         return pingsById.containsKey(id);
     }
 
-    /** Takes the ping that this member answers by its id, or null if there is none. */
+    /**
+     * Removes and returns the ping with this id, or returns null if no such ping to this member is
+     * pending.
+     */
     @Nullable SentPing remove(NodeId from, long id) {
         SentPing ping = pingsById.get(id);
         if (ping == null || !ping.target().member().equals(from)) {

@@ -9,8 +9,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The order in which members are probed: round-robin, reshuffled for each round (SWIM, §4.3). Each
- * node therefore probes each member within two rounds less one probe, whatever the shuffle.
+ * The order in which members are probed: round-robin, reshuffled for each round (SWIM, §4.3). With
+ * n members, two probes of the same member are therefore at most 2n - 1 probes apart.
  */
 final class ProbeOrder {
 
@@ -25,8 +25,7 @@ final class ProbeOrder {
     }
 
     /**
-     * From now on these are the members, whatever they were before. New ones come somewhere in what
-     * is left of the present round.
+     * Replaces the member list. New members get random positions in the rest of the current round.
      */
     void setMembers(List<MemberLiveness> members) {
         Set<MemberLiveness> newMembers = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -46,7 +45,7 @@ final class ProbeOrder {
         }
     }
 
-    /** The next one that is not dead, or null if there is none. */
+    /** Returns the next member that is not dead, or null if there is none. */
     @Nullable MemberLiveness next() {
         for (int tried = 0; tried < order.size(); tried++) {
             if (nextIndex == order.size()) {
@@ -61,9 +60,7 @@ final class ProbeOrder {
         return null;
     }
 
-    /**
-     * Some that can be reached and are not this one, at random: as many as asked for, if there are.
-     */
+    /** Returns up to {@code count} healthy members, starting at a random position. */
     List<MemberLiveness> randomHealthyMembers(int count, @Nullable MemberLiveness excluded) {
         List<MemberLiveness> chosen = new ArrayList<>(count);
         int start = order.isEmpty() ? 0 : random.nextInt(order.size());
@@ -76,7 +73,7 @@ final class ProbeOrder {
         return chosen;
     }
 
-    /** Fisher and Yates. */
+    /** The Fisher-Yates shuffle. */
     private void shuffle() {
         for (int i = order.size() - 1; i > 0; i--) {
             int swapIndex = random.nextInt(i + 1);

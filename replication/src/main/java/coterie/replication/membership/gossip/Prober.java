@@ -12,18 +12,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Probes one member per interval (SWIM, §3.1 and §4.2). It pings the member directly, and through
- * other members if half the interval passes without a response. It suspects the member if the whole
- * interval passes. An unhealthy node stretches these times (Lifeguard, §4.1).
+ * other members (relays) if half the interval passes without a reply. It suspects the member if the
+ * whole interval passes. An unhealthy node lengthens these timeouts (Lifeguard, §4.1).
  *
- * <p>An intermediary that cannot reach the member reports that. A silent intermediary therefore
- * suggests a fault in this node's own connectivity.
+ * <p>A relay that cannot reach the member sends a negative acknowledgement. No reply from a relay
+ * therefore suggests a fault in this node's own connectivity.
  */
 final class Prober {
 
-    /** How many intervals a late answer may be of use: as far as bad health stretches one. */
+    /**
+     * How long a ping stays pending, in base intervals: the length of a probe at the worst health
+     * score.
+     */
     private static final int PING_EXPIRY_INTERVALS = 1 + GossipSettings.MAX_HEALTH_SCORE;
 
-    /** A relay says after so many tenths of the time for a direct probe that it got no answer. */
+    /** When a relay sends its negative acknowledgement, in tenths of the direct probe timeout. */
     private static final int NACK_DELAY_TENTHS = 8;
 
     private final GossipSettings settings;
@@ -59,11 +62,11 @@ final class Prober {
         this.health = health;
         this.order = new ProbeOrder(livenessTable.peers(), port.random());
         this.pings = new PendingPings(PING_EXPIRY_INTERVALS * settings.probeIntervalNanos());
-        // Ids of this process must not be taken for those of its predecessor.
+        // A random start keeps the ids distinct from those used before a restart.
         this.sequence = port.random().nextLong() >>> (Message.SHARD_BITS + 2);
     }
 
-    /** The members are others than before: whom it just probes may be gone. */
+    /** Updates the probe order, and abandons the current probe if its target was removed. */
     void onMembersChanged() {
         order.setMembers(livenessTable.peers());
         if (currentProbe != null && !livenessTable.contains(currentProbe.target)) {
@@ -71,7 +74,7 @@ final class Prober {
         }
     }
 
-    /** Probes on and on, after it has shown itself to some. */
+    /** Announces this node, and starts periodic probing. */
     void start() {
         announceAlive();
         port.schedule(port.random().nextLong(settings.probeIntervalNanos()), this::probeNextMember);
@@ -92,13 +95,13 @@ final class Prober {
         port.schedule(intervalNanos, this::probeNextMember);
     }
 
-    /** The interval of the probe is over. */
+    /** Ends the current probe, and suspects its target if it has not replied. */
     private void finishProbe() {
         Probe probe = currentProbe;
         currentProbe = null;
         if (probe != null && !probe.acknowledged) {
-            // Where nobody else is left to ask, a broken connection explains the silence well
-            // enough.
+            // Without relays, the failure counts against this node's health, unless a broken
+            // connection explains it.
             boolean failedWithoutRelays = !probe.hasRelays && !probe.target.isDisconnected();
             health.degrade(failedWithoutRelays ? 1 : probe.pendingRelays.size());
             livenessTable.suspect(probe.target);
@@ -125,7 +128,9 @@ final class Prober {
         }
     }
 
-    /** A dead member is no trouble to anybody, but somebody should see it rise. */
+    /**
+     * The probe order skips dead members, so they need a separate ping to detect their recovery.
+     */
     private void pingRandomDeadMember() {
         NavigableSet<NodeId> dead = livenessTable.deadMembers();
         if (!dead.isEmpty()) {
@@ -135,7 +140,7 @@ final class Prober {
         }
     }
 
-    /** Pings a member outside of its turn. */
+    /** Pings a member regardless of the probe order. */
     void pingNow(NodeId member) {
         MemberLiveness liveness = livenessTable.get(member);
         if (liveness != null) {
@@ -143,15 +148,15 @@ final class Prober {
         }
     }
 
-    /** Some member that can be reached, or null if there is none. */
+    /** Returns null if no other member is healthy. */
     @Nullable NodeId randomHealthyMember() {
         List<MemberLiveness> candidates = order.randomHealthyMembers(1, null);
         return candidates.isEmpty() ? null : candidates.getFirst().member();
     }
 
     /**
-     * Shows some others at once that this node is there. A slow one sends little of its own accord,
-     * and its refutation must be heard before a suspicion runs out.
+     * Pings a few members immediately. A slow node probes rarely, but its refutation must spread
+     * before the suspicion times out.
      */
     void announceAlive() {
         order.randomHealthyMembers(GossipSettings.ANNOUNCE_FANOUT, null)
@@ -171,12 +176,17 @@ final class Prober {
         return id;
     }
 
-    /** An id for a request: its reply is known by it, and goes to the first shard. */
+    /**
+     * Returns a new request id. Its shard bits are zero, which routes the reply to the first shard.
+     */
     long nextId() {
         return sequence++ << Message.SHARD_BITS;
     }
 
-    /** Takes a member's answer; returns when it was asked for, or null if it was not. */
+    /**
+     * Handles the reply to a ping. Returns when the ping was sent, or null if it is not pending or
+     * its target was removed.
+     */
     @Nullable Long onPong(NodeId from, Gossip.Pong pong) {
         PendingPings.SentPing ping = pings.remove(from, pong.id());
         if (ping == null) {
@@ -204,7 +214,7 @@ final class Prober {
         return true;
     }
 
-    /** Pings a member for somebody who got no answer of it. */
+    /** Pings a member on behalf of a node whose direct probe timed out. */
     void relay(NodeId requester, Gossip.PingRequest request) {
         MemberLiveness target = livenessTable.get(request.target());
         if (target == null || !pings.hasCapacity(port.nanos())) {
@@ -237,7 +247,6 @@ final class Prober {
                         livenessTable.takeRumoursFor(requester)));
     }
 
-    /** Takes what came of a probe through somebody else. */
     void onRelayReply(NodeId from, Gossip.PingResult reply) {
         Probe probe = currentProbe;
         if (probe != null && probe.id == reply.id()) {

@@ -20,24 +20,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class RumourQueue {
 
-    /** By how often they were told; among equals the one that waits longest is first. */
+    /** Element i holds the rumours that were transmitted i times, longest waiting first. */
     private final List<SequencedSet<Rumour>> byTransmitCount = new ArrayList<>();
 
-    // Asked by name only; nobody walks through it.
+    // Only for lookups, so its iteration order does not matter.
     private final Map<NodeId, List<Rumour>> byMember = new HashMap<>();
 
     /**
-     * @param transmitLimit how often each rumour is told, at least once
+     * @param transmitLimit how many times each rumour is transmitted, at least 1
      */
     RumourQueue(int transmitLimit) {
         setTransmitLimit(transmitLimit);
     }
 
     /**
-     * From now on each rumour is told so often; those that were told as often already are
-     * forgotten.
+     * Sets the limit, and discards the rumours that have already reached it.
      *
-     * @param transmitLimit at least once
+     * @param transmitLimit at least 1
      */
     void setTransmitLimit(int transmitLimit) {
         while (byTransmitCount.size() < transmitLimit) {
@@ -48,7 +47,7 @@ final class RumourQueue {
         }
     }
 
-    /** Forgets all that was to be told of the member. */
+    /** Discards all queued rumours about the member. */
     void discard(NodeId member) {
         List<Rumour> memberRumours = byMember.remove(member);
         if (memberRumours != null) {
@@ -56,7 +55,7 @@ final class RumourQueue {
         }
     }
 
-    /** Has the rumour told, in place of older ones of its member. */
+    /** Queues the rumour, replacing older rumours about the same member. */
     void add(Rumour rumour) {
         List<Rumour> memberRumours =
                 byMember.computeIfAbsent(rumour.member(), _ -> new ArrayList<>(1));
@@ -75,10 +74,10 @@ final class RumourQueue {
     record Batch(List<Rumour> rumours, boolean full) {}
 
     /**
-     * Takes what the next message tells.
+     * Selects the rumours for the next message, and counts their transmission.
      *
-     * @param priorityRumour told in any case, before all else
-     * @param maxBytes how many bytes it all takes at most
+     * @param priorityRumour a rumour that is always included first, or null
+     * @param maxBytes the maximum encoded size of the batch
      */
     Batch take(@Nullable Rumour priorityRumour, int maxBytes) {
         List<Rumour> batch = new ArrayList<>();
@@ -104,7 +103,7 @@ final class RumourQueue {
                 }
             }
         }
-        // Those told most first, or one would be counted twice.
+        // Goes from the highest count down, so that no rumour is counted twice.
         for (int transmitCount = takenCounts.length - 1; transmitCount >= 0; transmitCount--) {
             for (int i = 0; i < takenCounts[transmitCount]; i++) {
                 countTransmission(transmitCount);
@@ -129,7 +128,7 @@ final class RumourQueue {
         }
     }
 
-    /** How many bytes a rumour takes in a message, at most: a state, two names, a number. */
+    /** An upper bound for a rumour's encoded size: its state, member, incarnation and reporter. */
     static int maxEncodedBytes(Rumour rumour) {
         int incarnationBytes =
                 Math.ceilDiv(Long.SIZE - Long.numberOfLeadingZeros(rumour.incarnation() | 1), 7);

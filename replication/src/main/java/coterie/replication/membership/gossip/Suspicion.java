@@ -32,10 +32,10 @@ final class Suspicion {
     }
 
     /**
-     * A suspicion that begins now.
+     * Starts a suspicion.
      *
-     * @param memberCount of the cluster, both the suspect and this node among them. Where they are
-     *     too few to confirm anything the time-out is the shortest.
+     * @param memberCount the cluster's size, including the suspect and this node. If the other
+     *     members are too few for the required confirmations, the minimum timeout applies.
      */
     static Suspicion begin(
             GossipSettings settings, int memberCount, long nowNanos, NodeId accuser) {
@@ -52,12 +52,15 @@ final class Suspicion {
                         accuser);
     }
 
-    /** Adds an accuser. False if it is known, or enough have spoken. */
+    /**
+     * Adds an accuser. Returns false if it is a duplicate, or there are already enough
+     * confirmations.
+     */
     boolean confirm(NodeId accuser) {
         return accusers.size() <= requiredConfirmations && accusers.add(accuser);
     }
 
-    /** When the suspect counts as dead, by the clock that gave the beginning. */
+    /** When the suspect is to be declared dead, on the same clock as the start time. */
     long deadlineNanos() {
         if (requiredConfirmations == 0) {
             return startNanos + minTimeoutNanos;

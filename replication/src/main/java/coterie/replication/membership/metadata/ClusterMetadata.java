@@ -44,7 +44,7 @@ public record ClusterMetadata(
         LeaseMetadata lease,
         ClusterVersion version) {
 
-    /** The most buckets of which the properties may be set. */
+    /** The maximum number of buckets with configured properties. */
     public static final int MAX_BUCKETS = 10_000;
 
     public static final int MAX_CREDENTIALS = 1_000;
@@ -53,13 +53,14 @@ public record ClusterMetadata(
         credentials = Collections.unmodifiableSortedMap(new TreeMap<>(credentials));
         addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
         buckets = Collections.unmodifiableSortedMap(new TreeMap<>(buckets));
-        // No command sets this version: it begins with the first use of one of its features.
+        // No command sets version 0.2 explicitly. It is implied by the first use of one of its
+        // features.
         if (id != null || strong.hasReplicaCount() || !credentials.isEmpty()) {
             version = version.max(ClusterVersion.V0_2);
         }
     }
 
-    /** Of a cluster without an id of its own, and without strong keys. */
+    /** Creates metadata without a cluster id or strong keys. */
     public ClusterMetadata(
             Membership membership,
             SortedMap<NodeId, MemberAddress> addresses,
@@ -75,18 +76,18 @@ public record ClusterMetadata(
                 ClusterVersion.V0_1);
     }
 
-    /** Of a cluster that begins. */
+    /** Returns the metadata of a newly bootstrapped cluster. */
     public static ClusterMetadata initial(Ring ring, Map<NodeId, MemberAddress> addresses) {
         return new ClusterMetadata(
                 Membership.initial(ring), new TreeMap<>(addresses), new TreeMap<>());
     }
 
-    /** Of a cluster that begins, where it is of no account where its members are found. */
+    /** Returns the metadata of a newly bootstrapped cluster, without member addresses. */
     public static ClusterMetadata initial(Ring ring) {
         return initial(ring, Map.of());
     }
 
-    /** The properties of a bucket: those set, or the defaults. */
+    /** Returns the bucket's configured properties, or the defaults. */
     public BucketProperties bucket(String name) {
         return buckets.getOrDefault(name, BucketProperties.DEFAULT);
     }
@@ -96,7 +97,7 @@ public record ClusterMetadata(
         return version.isAtLeast(required);
     }
 
-    /** The same metadata with at least this version. */
+    /** Returns a copy with at least this version. */
     public ClusterMetadata upgradedTo(ClusterVersion minimum) {
         return new ClusterMetadata(
                 membership,
@@ -109,7 +110,6 @@ public record ClusterMetadata(
                 version.max(minimum));
     }
 
-    /** What comes of a command. */
     public CommandResult apply(Command command) {
         return switch (command) {
             case Command.Begin begin -> beginRingChange(begin);
@@ -139,7 +139,10 @@ public record ClusterMetadata(
         };
     }
 
-    /** A restored or recovered cluster may lack writes that consumers have seen. */
+    /**
+     * Invalidates all change feed cursors, because a restored or recovered cluster may lack writes
+     * that consumers have seen.
+     */
     private ClusterMetadata withNewFeeds(Epoch epoch) {
         TreeMap<String, BucketProperties> renewed = new TreeMap<>(buckets);
         renewed.replaceAll((_, properties) ->
@@ -149,7 +152,7 @@ public record ClusterMetadata(
                 membership, addresses, renewed, id, strong, credentials, lease, version);
     }
 
-    /** An id is given once: whoever comes second has heard of no other one. */
+    /** Sets the cluster id. The first proposal wins, and later ones are ignored. */
     private CommandResult setClusterId(ClusterId proposedId) {
         return id != null
                 ? unchanged()
@@ -191,14 +194,17 @@ public record ClusterMetadata(
                 : unchanged();
     }
 
-    /** The same state with this lease. */
+    /** Returns a copy with this lease. */
     public ClusterMetadata with(LeaseMetadata newLease) {
         return new ClusterMetadata(
                         membership, addresses, buckets, id, strong, credentials, newLease, version)
                 .upgradedTo(ClusterVersion.V0_3);
     }
 
-    /** A new length starts an epoch, so that the leader can tell who has adopted it. */
+    /**
+     * A new lease length starts an epoch, so that the leader can tell which members have adopted
+     * it.
+     */
     private CommandResult set(Command.SetLease command) {
         if (!command.at().equals(membership.epoch())) {
             return unchanged();
@@ -213,7 +219,10 @@ public record ClusterMetadata(
         return with(next).with(membership.skipToEpoch(command.at().next()), strong);
     }
 
-    /** Of somebody unknown nothing is known to keep, and the wish is rejected. */
+    /**
+     * Begins a change of weights or zones. An unknown member gets placeholder attributes here, and
+     * the change is then rejected.
+     */
     private CommandResult changeWeightsOrZones(List<Command.SetMember> commands) {
         List<RingChange> parts = new ArrayList<>();
         for (Command.SetMember command : commands) {
@@ -224,7 +233,7 @@ public record ClusterMetadata(
         return beginRingChange(RingChange.of(parts), addresses);
     }
 
-    /** The default counts, too: a bucket whose properties were not set may be in use. */
+    /** Includes the default N, because a bucket without configured properties may be in use. */
     private int largestN() {
         int largest = BucketProperties.DEFAULT.n();
         for (BucketProperties properties : buckets.values()) {
@@ -247,7 +256,8 @@ public record ClusterMetadata(
         }
         TreeMap<String, BucketProperties> changed = new TreeMap<>(buckets);
         BucketProperties before = bucket(command.bucket());
-        // Until the copies are agreed on, a member may run a version whose state has no earlier n.
+        // Until the strong keys' replica count is set, a member may run a release that does not
+        // store earlier values of N.
         boolean tracksEarlierN = strong.hasReplicaCount() && !command.forgets();
         BucketProperties requested = command.properties();
         changed.put(
@@ -265,8 +275,8 @@ public record ClusterMetadata(
     }
 
     /**
-     * A lower retention starts a new feed, or a node that has not heard of it would accept a cursor
-     * whose tombstones the replicas have purged.
+     * A lower retention starts a new feed. Otherwise a node that has not applied the change would
+     * accept a cursor whose tombstones the replicas have purged.
      */
     private BucketProperties continueFeedIfPossible(
             BucketProperties before, Command.SetBucket command) {
@@ -284,7 +294,10 @@ public record ClusterMetadata(
                 : command.properties();
     }
 
-    /** Raising the version keeps out releases that ignore this command. */
+    /**
+     * Also raises the cluster version, so that older releases, which would ignore this command,
+     * cannot join.
+     */
     private CommandResult removeBucket(Command.RemoveBucket remove) {
         if (!buckets.containsKey(remove.bucket())) {
             return unchanged();
@@ -321,7 +334,10 @@ public record ClusterMetadata(
         return with(membership, changed);
     }
 
-    /** A change of the ring that is in progress stays at its step, and begins that again. */
+    /**
+     * Replacing a disk starts a new epoch, in which a ring change in progress restarts its current
+     * step.
+     */
     private CommandResult set(Command.SetDisk command) {
         NodeId member = command.member();
         if (!membership.states().containsKey(member)) {
@@ -337,7 +353,10 @@ public record ClusterMetadata(
         return with(after, strong.withDisk(member, disk));
     }
 
-    /** A command that comes late would accept a loss of which the operator never heard. */
+    /**
+     * Checks the epoch, because a delayed command could accept a loss that the operator has not
+     * seen.
+     */
     private CommandResult acceptLoss(Epoch expectedEpoch) {
         if (!expectedEpoch.equals(membership.epoch())) {
             return rejected(
@@ -377,7 +396,10 @@ public record ClusterMetadata(
                 : withCredentials(updated);
     }
 
-    /** An admin always remains, so the cluster neither locks everybody out nor falls open. */
+    /**
+     * Requires that an admin credential remains, so administrators cannot be locked out and access
+     * control cannot turn off.
+     */
     private CommandResult withCredentials(SortedMap<String, Credential> next) {
         if (next.values().stream()
                 .noneMatch(credential -> credential.allows(Grant.Role.ADMIN, Grant.ALL))) {
@@ -399,7 +421,7 @@ public record ClusterMetadata(
         };
     }
 
-    /** Of those who have gone neither the address nor the disk is kept. */
+    /** Also drops the addresses and registered disks of former members. */
     private CommandResult with(Membership next, SortedMap<NodeId, MemberAddress> newAddresses) {
         TreeMap<NodeId, MemberAddress> remainingAddresses = new TreeMap<>(newAddresses);
         remainingAddresses.keySet().removeAll(next.formerMembers());

@@ -46,7 +46,7 @@ public enum ClusterVersion {
         return metadataFormat;
     }
 
-    /** The format of a data directory that makes older versions reject it. */
+    /** The data directory format of this version, which older versions reject. */
     public int directoryFormat() {
         return directoryFormat;
     }

@@ -15,7 +15,7 @@ public sealed interface Command {
     /**
      * Begins a ring change.
      *
-     * @param address of the node that the change adds, or null if it adds none
+     * @param address the address of the node that the change adds, or null if it adds none
      */
     record Begin(RingChange change, @Nullable MemberAddress address) implements Command {}
 
@@ -23,21 +23,20 @@ public sealed interface Command {
      * Begins a ring change that sets a member's weight, zone or both. An omitted attribute keeps
      * the value that it has when the command is applied, because the proposer's view may be stale.
      *
-     * @param weight or null to keep the member's
-     * @param zone or null to keep the member's
+     * @param weight the new weight, or null to keep it
+     * @param zone the new zone, or null to keep it
      */
     record SetMember(NodeId member, @Nullable Integer weight, @Nullable String zone)
             implements Command {
 
         /**
-         * @throws IllegalArgumentException naming the offender and the rule, where no member may
-         *     have this weight or zone
+         * @throws IllegalArgumentException if the weight or zone is invalid
          */
         public SetMember {
             withOverrides(Member.of(member), weight, zone);
         }
 
-        /** The member as it is wanted. */
+        /** Returns the member with this command's weight and zone. */
         Member appliedTo(Member current) {
             return withOverrides(current, weight, zone);
         }
@@ -51,7 +50,11 @@ public sealed interface Command {
         }
     }
 
-    /** The same for two or more different members, in one change. */
+    /**
+     * Like {@link SetMember}, for two or more different members in one ring change.
+     *
+     * @param each one update for each member
+     */
     record SetMembers(List<SetMember> each) implements Command {
 
         /**
@@ -75,7 +78,7 @@ public sealed interface Command {
     record SetLease(long nanos, Epoch at) implements Command {
 
         /**
-         * @throws IllegalArgumentException if no lease can have this length
+         * @throws IllegalArgumentException if the length is below the minimum
          */
         public SetLease {
             var _ = new LeaseMetadata(nanos, nanos);
@@ -111,12 +114,12 @@ public sealed interface Command {
     record SetBucket(String bucket, BucketProperties properties, boolean forgets, long atMillis)
             implements Command {
 
-        /** One without a time. */
+        /** Creates a command without a request time. */
         public SetBucket(String bucket, BucketProperties properties, boolean forgets) {
             this(bucket, properties, forgets, 0);
         }
 
-        /** One that forgets nothing. */
+        /** Creates a command that keeps the bucket's earlier values of n. */
         public SetBucket(String bucket, BucketProperties properties) {
             this(bucket, properties, false);
         }
@@ -131,7 +134,7 @@ public sealed interface Command {
     record RemoveBucket(String bucket, boolean forgets) implements Command {}
 
     /**
-     * Records that a member has dropped the data that it had to drop.
+     * Records that a member has dropped the data that it no longer replicates after a ring change.
      *
      * @param since the epoch in which the drop became due
      */
@@ -156,7 +159,7 @@ public sealed interface Command {
 
     /**
      * Registers a member's disk. If it replaces another disk, a new epoch begins: the member has
-     * lost its promises, and a new epoch voids all earlier promises.
+     * lost its Paxos promises, and a new epoch voids all earlier promises.
      *
      * @param disk the disk's id
      */

@@ -10,12 +10,12 @@ import java.util.List;
 /**
  * A named identity that may access the cluster, with its grants.
  *
- * @param hash of its access token; empty if a client certificate with this common name identifies
- *     it, and for {@link #ANONYMOUS}
+ * @param hash the hash of its access token; empty if a client certificate with this common name
+ *     identifies it, and for {@link #ANONYMOUS}
  */
 public record Credential(String name, String hash, List<Grant> grants) {
 
-    /** The name of those who bring neither a token nor a known certificate. */
+    /** The credential name for requests with neither an access token nor a known certificate. */
     public static final String ANONYMOUS = "anonymous";
 
     public static final int MAX_GRANTS = 16;
@@ -62,7 +62,7 @@ public record Credential(String name, String hash, List<Grant> grants) {
         return new Credential(name, hash, grants);
     }
 
-    /** Without the hash, since it goes into logs. */
+    /** Omits the hash, because the result is logged. */
     @Override
     public String toString() {
         return name + " " + grants;

@@ -11,8 +11,8 @@ import java.util.Locale;
 public record Grant(Role role, String buckets) {
 
     /**
-     * All buckets. As a bucket it stands for the cluster itself, since only this pattern matches
-     * it.
+     * The pattern for all buckets. Passed as a bucket name, it denotes the cluster itself, since
+     * only this pattern matches it.
      */
     public static final String ALL = "*";
 
@@ -40,9 +40,9 @@ public record Grant(Role role, String buckets) {
     }
 
     /**
-     * Reads {@code ROLE:PATTERN}, or {@code ROLE} for all buckets.
+     * Parses {@code ROLE:PATTERN}, or {@code ROLE} for all buckets.
      *
-     * @throws IllegalArgumentException naming what is wrong
+     * @throws IllegalArgumentException if the role or the pattern is invalid
      */
     public static Grant parse(String text) {
         String[] parts = text.split(":", 2);
@@ -59,7 +59,7 @@ public record Grant(Role role, String buckets) {
         return role.compareTo(required) >= 0 && matches(bucket);
     }
 
-    /** Only the last star is ever tried again, so no pattern takes more than quadratic time. */
+    /** Backtracks only to the last {@code *}, so matching takes at most quadratic time. */
     private boolean matches(String bucket) {
         int lastStarIndex = -1;
         int starMatchEnd = 0;

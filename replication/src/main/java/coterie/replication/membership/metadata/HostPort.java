@@ -12,7 +12,7 @@ public record HostPort(String host, int port) {
     private static final int MAX_HOST_LENGTH = 255;
 
     /**
-     * @throws IllegalArgumentException where the host or the port out of range
+     * @throws IllegalArgumentException if the host's length or the port is out of range
      */
     public HostPort {
         if (host.isEmpty() || host.length() > MAX_HOST_LENGTH || port < 0 || port > MAX_PORT) {
@@ -21,9 +21,9 @@ public record HostPort(String host, int port) {
     }
 
     /**
-     * Reads {@code HOST:PORT}; an IPv6 address stands in brackets, as in {@code [::1]:7101}.
+     * Parses {@code HOST:PORT}. An IPv6 address must be in brackets, as in {@code [::1]:7101}.
      *
-     * @throws IllegalArgumentException naming the text, where it is no such pair
+     * @throws IllegalArgumentException if the text is malformed
      */
     public static HostPort parse(String text) {
         int colon = text.lastIndexOf(':');
@@ -41,7 +41,10 @@ public record HostPort(String host, int port) {
         return new HostPort(host, Integer.parseInt(port));
     }
 
-    /** Whether it stands for all addresses of a machine, at which nobody can be found. */
+    /**
+     * Whether the host is a wildcard such as 0.0.0.0, which a node can bind to but cannot
+     * advertise.
+     */
     public boolean isWildcard() {
         return host.matches("0\\.0\\.0\\.0|[0:]*:[0:]*");
     }

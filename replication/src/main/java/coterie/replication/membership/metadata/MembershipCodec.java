@@ -20,7 +20,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes and decodes a {@link Membership} and its parts. */
-@SuppressWarnings("EnumOrdinal") // the enums promise to be appended to only
+@SuppressWarnings("EnumOrdinal") // the encoded enums are append-only
 final class MembershipCodec {
 
     private static final int JOIN = 1;
@@ -104,7 +104,7 @@ final class MembershipCodec {
         return in.u8() != 0;
     }
 
-    /** Owners are told by their place among the members. */
+    /** Encodes each owner as an index into the member list. */
     private static void put(Output out, Ring ring) {
         put(out, ring.epoch());
         out.varint(ring.members().size());
@@ -127,13 +127,18 @@ final class MembershipCodec {
         }
         int partitions = in.count(1);
         if (partitions > Partitioner.MAX_PARTITIONS) {
-            throw new MalformedException(partitions + " partitions");
+            throw new MalformedException("too many partitions: " + partitions);
         }
         List<NodeId> owners = new ArrayList<>(partitions);
         for (int i = 0; i < partitions; i++) {
             long memberIndex = in.varint();
             if (memberIndex < 0 || memberIndex >= members.size()) {
-                throw new MalformedException("owner " + memberIndex + " of " + members.size());
+                throw new MalformedException(
+                        "owner index "
+                                + memberIndex
+                                + " is out of range for "
+                                + members.size()
+                                + " members");
             }
             owners.add(members.get((int) memberIndex).id());
         }
@@ -204,7 +209,7 @@ final class MembershipCodec {
             case REPLACE ->
                     new RingChange.Replace(new NodeId(in.text()), readMember(in), readFlag(in));
             case RESHAPE -> new RingChange.Reshape(readMember(in));
-            default -> throw new MalformedException("change " + kind + " is unknown");
+            default -> throw new MalformedException("ring change " + kind + " is unknown");
         };
     }
 }

@@ -21,33 +21,33 @@ import org.jspecify.annotations.Nullable;
  * Encodes and decodes {@link ClusterMetadata} and {@link Command}, for storage and for messages.
  * Equal states have equal encodings. Each of the two has its own format version.
  */
-@SuppressWarnings("EnumOrdinal") // the enums promise to be appended to only
+@SuppressWarnings("EnumOrdinal") // the encoded enums are append-only
 public final class MetadataCodec {
 
-    /** The version of the layout of a state without an id of the cluster's own. */
+    /**
+     * The first format of the metadata, without a cluster id. Each later format extends the
+     * previous one.
+     */
     public static final int STATE_FORMAT = 1;
 
-    /** The id follows the buckets. */
+    /** Adds the cluster id after the buckets. */
     private static final int STATE_FORMAT_WITH_ID = 2;
 
     /**
-     * Each bucket ends with its earlier n, and the terms of strong keys follow the id, which is
-     * empty where there is none.
+     * Adds the earlier values of n to each bucket, and the strong key metadata after the cluster
+     * id. An absent id is encoded as an empty string.
      */
     private static final int STATE_FORMAT_WITH_STRONG_KEYS = 3;
 
-    /** The credentials follow. */
+    /** Adds the credentials. */
     private static final int STATE_FORMAT_WITH_CREDENTIALS = 4;
 
-    /**
-     * The lease follows, buckets have more properties, and a ring change may name several members.
-     */
+    /** Adds the lease, more bucket properties, and ring changes of several members. */
     private static final int STATE_FORMAT_WITH_LEASE = 5;
 
-    /** A bucket with a feed ends with the time of its oldest valid cursor. */
+    /** Adds the time of the oldest valid cursor to each bucket that has a change feed. */
     private static final int STATE_FORMAT_WITH_OLDEST_CURSOR = 6;
 
-    /** The version of a command's layout. */
     public static final int COMMAND_FORMAT = 1;
 
     private static final int BEGIN = 1;
@@ -73,7 +73,10 @@ public final class MetadataCodec {
     private static final int UPGRADE = 21;
     private static final int SET_BUCKET_WITH_TIME = 22;
 
-    /** A word in place of a number of replicas is told from {@link #FIRST_SYMBOLIC_COUNT} on. */
+    /**
+     * A symbolic replica count, such as "quorum", is encoded as {@link #FIRST_SYMBOLIC_COUNT} plus
+     * its ordinal.
+     */
     private static final List<ReplicaCount.Symbolic> SYMBOLIC_COUNTS =
             List.of(ReplicaCount.Symbolic.values());
 
@@ -81,7 +84,10 @@ public final class MetadataCodec {
 
     private MetadataCodec() {}
 
-    /** The oldest version in which the state can be told, so that older members read it, too. */
+    /**
+     * Returns the oldest format that can represent the state, so that members on older releases can
+     * read it.
+     */
     public static int formatOf(ClusterMetadata state) {
         if (state.supports(ClusterVersion.V0_3)) {
             return state.version().metadataFormat();
@@ -95,7 +101,6 @@ public final class MetadataCodec {
         return state.id() == null ? STATE_FORMAT : STATE_FORMAT_WITH_ID;
     }
 
-    /** The bytes of a state. */
     public static byte[] encode(ClusterMetadata state) {
         Output out = new Output();
         int format = formatOf(state);
@@ -141,9 +146,7 @@ public final class MetadataCodec {
     }
 
     /**
-     * The state of these bytes.
-     *
-     * @throws MalformedException where they are none, or of a newer version
+     * @throws MalformedException if the bytes are invalid or in a newer format
      */
     public static ClusterMetadata decodeState(byte[] bytes) throws MalformedException {
         Input in = new Input(bytes);
@@ -221,7 +224,6 @@ public final class MetadataCodec {
         return id.isEmpty() ? null : new ClusterId(id);
     }
 
-    /** The bytes of a command. */
     public static byte[] encode(Command command) {
         Output out = new Output();
         out.u8(COMMAND_FORMAT);
@@ -288,9 +290,7 @@ public final class MetadataCodec {
     }
 
     /**
-     * The command of these bytes.
-     *
-     * @throws MalformedException where they are none, or of a newer version
+     * @throws MalformedException if the bytes are invalid or in a newer format
      */
     public static Command decodeCommand(byte[] bytes) throws MalformedException {
         Input in = new Input(bytes);
@@ -358,7 +358,7 @@ public final class MetadataCodec {
         }
     }
 
-    /** What is not named is told by a 0. */
+    /** Each optional attribute starts with a presence byte. */
     private static void put(Output out, Command.SetMember set) {
         Integer weight = set.weight();
         String zone = set.zone();
@@ -403,7 +403,7 @@ public final class MetadataCodec {
         }
     }
 
-    /** The properties that version 0.2.0 does not have. */
+    /** Writes the properties that were added after release 0.2.0. */
     private static void putTtlAndFeed(Output out, BucketProperties properties) {
         out.varint(properties.ttlMillis());
         out.varint(properties.changesMillis());
@@ -450,7 +450,12 @@ public final class MetadataCodec {
 
     private static MalformedException unknownFormat(String typeName, int found, int supported) {
         return new MalformedException(
-                "a " + typeName + " of format " + found + "; this version supports " + supported);
+                "unsupported "
+                        + typeName
+                        + " format "
+                        + found
+                        + "; this version supports "
+                        + supported);
     }
 
     private static void checkEnd(Input in) throws MalformedException {
@@ -514,7 +519,7 @@ public final class MetadataCodec {
     static <T> T byOrdinal(List<T> values, int index) throws MalformedException {
         if (index >= values.size()) {
             throw new MalformedException(
-                    "choice " + index + " of " + values.size() + " is unknown");
+                    "ordinal " + index + " is out of range for " + values.size() + " values");
         }
         return values.get(index);
     }

@@ -8,13 +8,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The registered disk on which a member stores its promises. A replacement disk has lost them all.
+ * The registered disk on which a member stores its Paxos promises. Replacing the disk loses them
+ * all.
  *
  * @param id random for each disk
  * @param replacedAt the epoch that began when this disk replaced another, or null for the member's
  *     first registered disk
- * @param primarySince the epoch in which the member became a primary of a partition's strong keys,
- *     if that was after it got this disk
+ * @param primarySince for each partition, the epoch in which the member became a primary of its
+ *     strong keys, if that was after this disk was registered
  */
 public record RegisteredDisk(
         long id, @Nullable Epoch replacedAt, SortedMap<PartitionId, Epoch> primarySince) {
@@ -23,14 +24,15 @@ public record RegisteredDisk(
         primarySince = Collections.unmodifiableSortedMap(new TreeMap<>(primarySince));
     }
 
-    /** One that was just registered. */
+    /** Creates a newly registered disk. */
     public RegisteredDisk(long id, @Nullable Epoch replacedAt) {
         this(id, replacedAt, new TreeMap<>());
     }
 
     /**
-     * Whether the member has been a primary of the partition on this disk ever since the epoch,
-     * given that it is one now. The log says so because a member that was down cannot tell.
+     * Whether a current primary of the partition has been a primary on this disk continuously since
+     * the epoch. The metadata tracks this because a member that was down may have missed ring
+     * changes.
      */
     public boolean hasBeenPrimarySince(PartitionId partition, long sinceEpoch) {
         Epoch becamePrimaryAt = primarySince.get(partition);

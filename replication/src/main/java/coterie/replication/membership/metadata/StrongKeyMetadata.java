@@ -23,27 +23,25 @@ import org.jspecify.annotations.Nullable;
 public record StrongKeyMetadata(
         int replicaCount, SortedMap<NodeId, RegisteredDisk> disks, @Nullable Epoch lossAcceptedAt) {
 
-    /** The copies where nobody asks for more. */
     public static final int DEFAULT_REPLICA_COUNT = 3;
 
-    /** Of a cluster that has agreed on nothing about them. */
+    /** The initial value, before any command about strong keys. */
     static final StrongKeyMetadata NONE = new StrongKeyMetadata(0, new TreeMap<>(), null);
 
     public StrongKeyMetadata {
         disks = Collections.unmodifiableSortedMap(new TreeMap<>(disks));
     }
 
-    /** Whether the number of copies is set. */
     public boolean hasReplicaCount() {
         return replicaCount > 0;
     }
 
-    /** Whether there may be strong keys; until then no change of the ring waits for them. */
+    /** Whether strong keys may exist. If not, ring changes do not wait for their transfer. */
     public boolean isInUse() {
         return !disks.isEmpty();
     }
 
-    /** The copies are agreed on once, since majorities by two numbers need not meet. */
+    /** Sets the count only once, because majorities of two different counts need not overlap. */
     StrongKeyMetadata withReplicaCount(int proposedCount) {
         return hasReplicaCount()
                 ? this
@@ -61,7 +59,10 @@ public record StrongKeyMetadata(
         return new StrongKeyMetadata(replicaCount, disks, epoch);
     }
 
-    /** Notes who comes into which list with the next membership, and forgets who has gone. */
+    /**
+     * Records which members become primaries of which partitions, and drops the disks of former
+     * members.
+     */
     StrongKeyMetadata afterMembershipChange(Membership before, Membership next) {
         if (!isInUse() || before.epoch().equals(next.epoch())) {
             return this;

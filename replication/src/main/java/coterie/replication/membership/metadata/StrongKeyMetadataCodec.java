@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes {@link StrongKeyMetadata}. Nothing happens at epoch 0, so 0 encodes an absent
+ * Encodes and decodes {@link StrongKeyMetadata}. It never refers to epoch 0, so 0 encodes an absent
  * epoch.
  */
 final class StrongKeyMetadataCodec {

@@ -19,12 +19,10 @@ import java.util.TreeMap;
  */
 public final class DurableStateCodec {
 
-    /** The version of the layout. */
     static final int FORMAT = 1;
 
     private DurableStateCodec() {}
 
-    /** The bytes of a state. */
     public static byte[] encode(LogState stored) {
         DurableState state = (DurableState) stored;
         Output out = new Output();
@@ -42,16 +40,14 @@ public final class DurableStateCodec {
     }
 
     /**
-     * The state of these bytes.
-     *
-     * @throws MalformedException where they are none, or of a newer version
+     * @throws MalformedException if the bytes are invalid or in a newer format
      */
     public static LogState decode(byte[] bytes) throws MalformedException {
         Input in = new Input(bytes);
         int format = in.u8();
         if (format != FORMAT) {
             throw new MalformedException(
-                    "a metadata log state of format "
+                    "unsupported metadata log state format "
                             + format
                             + "; this version supports "
                             + FORMAT);

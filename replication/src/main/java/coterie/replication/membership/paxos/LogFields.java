@@ -25,7 +25,7 @@ final class LogFields {
     private static final int COMMAND = 1;
     private static final int CHANGE_VOTERS = 2;
 
-    /** Of a name with one letter, and what stands beside it. */
+    /** The encoded size of a one-character node id followed by a long. */
     private static final int MIN_NODE_AND_LONG_BYTES = 2 + Long.BYTES;
 
     private static final int MIN_ENTRY_BYTES = 1 + MIN_NODE_AND_LONG_BYTES + 1;
@@ -72,11 +72,11 @@ final class LogFields {
         out.u8(flag ? 1 : 0);
     }
 
-    /** Nothing but 0 and 1 is one: what is read is what would be written. */
+    /** Accepts only 0 and 1, so that each value has exactly one encoding. */
     static boolean flag(Input in) throws MalformedException {
         int value = in.u8();
         if (value > 1) {
-            throw new MalformedException("a flag of " + value);
+            throw new MalformedException("a flag must be 0 or 1, but is " + value);
         }
         return value == 1;
     }
@@ -160,7 +160,7 @@ final class LogFields {
         for (int remaining = in.count(MIN_NODE_AND_LONG_BYTES); remaining > 0; remaining--) {
             NodeId node = node(in);
             if (!incarnations.isEmpty() && node.compareTo(incarnations.lastKey()) <= 0) {
-                throw new MalformedException(node + " is out of order");
+                throw new MalformedException("node ids are not sorted at " + node);
             }
             incarnations.put(node, in.u64());
         }
@@ -179,7 +179,7 @@ final class LogFields {
         put(out, snapshot.state());
     }
 
-    /** The generation stands before it, where the message or the state tells its own. */
+    /** Reads a snapshot. Its generation is encoded earlier, by the enclosing message or state. */
     static Snapshot snapshot(Generation generation, Input in) throws MalformedException {
         LogSlot slot = slot(in);
         Voters voters = voters(in);

@@ -22,7 +22,7 @@ import coterie.storage.binary.Output;
  */
 public final class PaxosCodec {
 
-    /** The version of the layout. Another one is not understood, and the message is lost. */
+    /** The format version. A message in any other format cannot be decoded, and is dropped. */
     public static final int FORMAT = 1;
 
     private static final int PREPARE = 1;
@@ -44,7 +44,6 @@ public final class PaxosCodec {
 
     private PaxosCodec() {}
 
-    /** Appends the message's bytes. */
     public static void encode(LogMessage message, Output out) {
         out.u8(FORMAT);
         if (message instanceof MemberMessage memberMessage) {
@@ -88,7 +87,7 @@ public final class PaxosCodec {
         }
     }
 
-    /** Appends a snapshot as the message that brings it. */
+    /** Encodes a snapshot as a {@link MemberMessage.Install} message. */
     public static void encode(Snapshot snapshot, Output out) {
         encode(new MemberMessage.Install(snapshot), out);
     }
@@ -159,15 +158,15 @@ public final class PaxosCodec {
     }
 
     /**
-     * Reads a message. What follows its known fields is left.
+     * Decodes a message, and leaves any bytes after its known fields unread.
      *
-     * @throws MalformedException where the bytes are none, or of another version
+     * @throws MalformedException if the bytes are invalid or in another format
      */
     public static LogMessage decode(Input in) throws MalformedException {
         int format = in.u8();
         if (format != FORMAT) {
             throw new MalformedException(
-                    "a metadata log message of format "
+                    "unsupported metadata log message format "
                             + format
                             + "; this version supports "
                             + FORMAT);

@@ -24,25 +24,26 @@ import java.util.random.RandomGenerator;
  */
 public final class PaxosLog {
 
-    /** Whatever rare may happen, to be counted. */
+    /** All events that the log can report, for registering their counters. */
     public static final List<Enum<?>> EVENTS = List.of(LogEvent.values());
 
     private PaxosLog() {}
 
     /**
-     * What a node has on its disk that takes part from now on, and has never voted.
+     * Returns the durable state of a new participant that has never voted.
      *
-     * @param snapshot with what it begins; {@link Snapshot#EMPTY} where it has heard of no log
+     * @param snapshot the starting point, or {@link Snapshot#EMPTY} if the node has not received a
+     *     log yet
      */
     public static LogState initialState(Snapshot snapshot, RandomGenerator random) {
         return DurableState.fresh(snapshot, DurableState.newIncarnation(random));
     }
 
     /**
-     * A node's part, as it goes on from what its disk holds.
+     * Opens this node's replica of the log from its stored state.
      *
-     * @param stateMachine given the log's snapshot and entries at once, unless the node has yet to
-     *     join
+     * @param stateMachine immediately receives the log's snapshot and entries, unless the node has
+     *     yet to join
      */
     public static ReplicatedLog open(
             NodeId self,
@@ -61,13 +62,13 @@ public final class PaxosLog {
     }
 
     /**
-     * A new generation of the log, when most voters are gone permanently: see {@link
+     * Starts a new generation of the log after a majority of voters is permanently lost; see {@link
      * ForcedRecovery}.
      *
-     * @param survivors what they have on their disks
-     * @param voters who is to vote, survivors all
-     * @param command with which the new generation begins
-     * @return what each is to find on its disk in place of that
+     * @param survivors the stored state of each surviving node
+     * @param voters the new voters, which must all be survivors
+     * @param command the first command of the new generation
+     * @return the replacement state for each survivor
      */
     public static SortedMap<NodeId, LogState> recover(
             SortedMap<NodeId, LogState> survivors,

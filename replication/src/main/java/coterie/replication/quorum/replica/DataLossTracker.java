@@ -17,10 +17,9 @@ import java.util.SortedMap;
 import java.util.TreeSet;
 
 /**
- * Tracks whether this shard still has every write that it received, and so whether its replies
- * count for strict reads. After its disk was lost or restored from a copy, a shard is incomplete
- * until it has been compared with the replicas that may have those writes. The same applies to a
- * corrupt record.
+ * Tracks whether this shard may have lost writes, and so whether its replies count for strict
+ * reads. After its disk was lost or restored from a backup, a shard is unverified until it has been
+ * compared with the replicas that may have those writes. The same applies to a corrupt record.
  *
  * <p>A replica that has lost a write must not be the only intersection of a read quorum with that
  * write's quorum. The shard must therefore be compared with all other nodes among the first N, or
@@ -32,16 +31,17 @@ import java.util.TreeSet;
  * > N'. For peers beyond the first N, it is therefore enough that R + k + 1 ≤ N' for every N' that
  * includes one of them.
  *
- * <p>The same slack is not used among the first N. It holds only if the peers already compared have
- * not lost the write themselves, and it is not rare for a record to be corrupted on one node just
- * as another loses its disk.
+ * <p>This weaker rule is not used among the first N. It holds only if the peers already compared
+ * have not lost the write themselves, and it is not rare for a record to be corrupted on one node
+ * just as another loses its disk.
  *
- * <p>An empty data directory does not prove that a node starts for the first time. Suppose that S
- * and Z acknowledge a write with W = 2 before A, the third initial member, has ever started. Then Z
- * goes down, S loses its disk, and A starts. S and A see two empty directories and an absent third
- * node, as in a new cluster. If they considered themselves complete, a read with R = 2 would miss
- * the write. Other nodes' records of S do not help, because only Z has met it. Nor does a majority
- * of the members, because the write's quorum may consist of S and nodes outside that majority.
+ * <p>An empty data directory does not prove that a node starts for the first time. Suppose that A
+ * and B acknowledge a write with W = 2 before C, the third initial member, has ever started. Then B
+ * goes down, A loses its disk, and C starts. A and C see two empty directories and an absent third
+ * node, as in a new cluster. If they considered themselves verified, a read with R = 2 would miss
+ * the write. No running node knows that A has run before, because only B has ever connected to it.
+ * Asking a majority of the members does not help either, because the write's quorum may consist of
+ * A and nodes outside that majority.
  */
 public final class DataLossTracker {
 
@@ -51,7 +51,7 @@ public final class DataLossTracker {
     private final Set<PartitionId> partitionsToReschedule = new TreeSet<>();
 
     /**
-     * @param droppedHintRepair told of partitions of which a record is damaged
+     * @param droppedHintRepair is notified of partitions with a corrupt record
      */
     public DataLossTracker(ShardContext shard, DroppedHintRepair droppedHintRepair) {
         this.shard = shard;
@@ -59,14 +59,17 @@ public final class DataLossTracker {
     }
 
     /**
-     * Whether what this node says of the key counts towards a strict read of R among the first N,
-     * as far as its disk as a whole is concerned.
+     * Whether this shard's reply for the key counts towards a strict read with this N and R. It
+     * considers the loss of the whole disk, not the corruption of a single record.
      */
     boolean countsForStrictRead(Key key, int n, int r) {
         return countsForStrictRead(shard.rings().partitionOf(key), key.bucket(), n, r);
     }
 
-    /** The same of all keys that a bucket has in a partition. */
+    /**
+     * Whether this shard's replies for the bucket's keys in the partition count towards a strict
+     * read with this N and R.
+     */
     public boolean countsForStrictRead(PartitionId partition, String bucket, int n, int r) {
         if (!shard.isRollbackCheckDone()) {
             return false;
@@ -103,7 +106,6 @@ public final class DataLossTracker {
         return true;
     }
 
-    /** Whether a comparison is owed with a node that is no replica of the partition now. */
     private static boolean hasPendingRepairWithNonReplica(
             SortedMap<PendingRepair, Long> pendingRepairs,
             PartitionId partition,
@@ -116,9 +118,9 @@ public final class DataLossTracker {
     }
 
     /**
-     * The process begins, or the shard goes by another epoch. Where something is owed, it is owed
-     * with all replicas of now: those with whom it was owed may have handed what they held to
-     * others, with whom this shard was compared before that.
+     * Called at start-up and on each new epoch. A partition with a pending repair from an empty
+     * start must be compared with all current replicas again, because an uncompared peer may have
+     * moved its data to a peer that was already compared.
      */
     public void onRingChanged() {
         partitionsToReschedule.clear();
@@ -131,8 +133,9 @@ public final class DataLossTracker {
     }
 
     /**
-     * Notes what is owed with the replicas of now: again, if the disk failed to take it, and where
-     * a note of before came to the disk after the ring had changed.
+     * Durably records pending repairs with the current replicas. It is called periodically, because
+     * the disk write may fail, and a repair with a former replica may become durable after the ring
+     * change.
      */
     public void reschedulePendingRepairs() {
         for (PendingRepair pendingRepair : shard.engine().pendingRepairs().keySet()) {
@@ -175,7 +178,10 @@ public final class DataLossTracker {
         }
     }
 
-    /** With whoever is no replica any more, or all where this node itself is none. */
+    /**
+     * Clears the pending repairs with former replicas, or with all peers if this node is no longer
+     * a replica.
+     */
     private void clearObsoleteRepairs(PartitionId partition) {
         boolean isLocalReplica = shard.placement().isReplica(partition, shard.self());
         shard.engine()
@@ -195,8 +201,8 @@ public final class DataLossTracker {
     }
 
     /**
-     * Begins to make this node's own record of the key trustworthy again, unless that is in
-     * progress.
+     * Starts recovery of a corrupt or unverified local record, unless it is already running or too
+     * many recoveries are.
      */
     public void recoverRecord(Key key) {
         if (recoveringKeys.size() < RecordRecovery.MAX_IN_FLIGHT && recoveringKeys.add(key)) {

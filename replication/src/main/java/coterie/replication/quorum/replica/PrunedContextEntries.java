@@ -14,7 +14,6 @@ import java.util.Map;
  */
 public final class PrunedContextEntries {
 
-    /** The most keys of which it is remembered. */
     static final int MAX_KEYS = 1_024;
 
     private final Map<Key, CausalContext> entries =
@@ -30,7 +29,7 @@ public final class PrunedContextEntries {
         entries.put(key, previous == null ? pruned : previous.join(pruned));
     }
 
-    /** What was forgotten of the key's context. */
+    /** Returns the entries recently pruned from the key's context. */
     public CausalContext forKey(Key key) {
         return entries.isEmpty()
                 ? CausalContext.EMPTY

@@ -37,14 +37,17 @@ import java.util.TreeMap;
  */
 final class RecordRecovery extends Operation<Boolean> {
 
-    /** The most verifications of one shard in progress; a read beyond leaves it to the next one. */
+    /**
+     * The maximum number of concurrent recoveries per shard. A record that is skipped is recovered
+     * when it is read again.
+     */
     static final int MAX_IN_FLIGHT = 64;
 
     static final long TIMEOUT_NANOS = 5_000_000_000L;
 
     /**
-     * How long a key is left alone after a verification that failed. Two replicas that are not sure
-     * of themselves ask each other, and each request would begin another verification at once.
+     * The delay after a failure before the key can be recovered again. Without it, two unverified
+     * replicas would keep triggering each other's recovery with their queries.
      */
     static final long RETRY_DELAY_NANOS = 500_000_000L;
 
@@ -55,12 +58,11 @@ final class RecordRecovery extends Operation<Boolean> {
     private Map<NodeId, PeerRecord> replies = new TreeMap<>();
     private Map<NodeId, PeerRecord> previousReplies = Map.of();
 
-    /** Another node's reply. */
     private record PeerRecord(Siblings siblings, boolean verified) {}
 
     /**
      * @param peers every other node that may hold the key
-     * @param onDone is run when the key may be verified again
+     * @param onDone runs when another recovery of the key may start
      */
     RecordRecovery(ShardContext shard, Key key, List<NodeId> peers, Runnable onDone) {
         super(
@@ -101,7 +103,7 @@ final class RecordRecovery extends Operation<Boolean> {
             finish(false);
             return;
         }
-        // It keeps the merge, and every reply of two rounds.
+        // Accounts for the merged record and for every reply of two rounds.
         if (!tryReserveMemory(merged.sizeBytes() * (1 + 2L * peers.size()))) {
             finish(false);
             return;

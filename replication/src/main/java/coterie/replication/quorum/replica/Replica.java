@@ -41,18 +41,17 @@ import org.jspecify.annotations.Nullable;
 /** Stores this node's replicas of one shard's keys, and serves other nodes' requests for them. */
 public final class Replica {
 
-    /** The most keys that one step of a listing may bring. */
     static final int MAX_KEYS_PER_PAGE = 10_000;
 
-    /** The longest pause that a bringer of hints is asked for. */
+    /**
+     * The longest pause that this node requests from a node that sends it hints or hands over
+     * records.
+     */
     static final long MAX_PAUSE_MILLIS = 1_000;
 
     private final ShardContext shard;
     private final DataLossTracker dataLossTracker;
 
-    /**
-     * @param dataLossTracker whether what it holds is all that it was ever told
-     */
     public Replica(ShardContext shard, DataLossTracker dataLossTracker) {
         this.shard = shard;
         this.dataLossTracker = dataLossTracker;
@@ -63,7 +62,10 @@ public final class Replica {
         read(request, reply -> shard.reply(from, reply));
     }
 
-    /** Tells what this node holds of the key, and whether that may count. */
+    /**
+     * Reads the local record, and reports whether it is verified and so counts towards a strict
+     * quorum.
+     */
     public void read(PeerRequest.Read request, Consumer<PeerReply.ReadReply> listener) {
         if (request.withHints()) {
             shard.engine()
@@ -145,8 +147,8 @@ public final class Replica {
     }
 
     /**
-     * Why copies of the key are not for the holder, or null if they are. Where the sender goes by
-     * another ring, that may be all that is wrong.
+     * Returns null if the node is a replica of the key. Otherwise the reason is {@code OTHER_EPOCH}
+     * if the sender uses a different ring, and {@code MISDIRECTED} if not.
      */
     private @Nullable Reason rejectionReason(Epoch epoch, Key key, NodeId intendedReplica) {
         if (shard.placement().isReplica(shard.rings().partitionOf(key), intendedReplica)) {
@@ -175,7 +177,8 @@ public final class Replica {
         if (rejection == null
                 && !shard.placement()
                         .shouldReceive(partition, shard.self(), request.record().replicaCount())) {
-            // What this node is about to give up could not be handed over any more.
+            // This node is losing the record's partition, and may already have finished handing it
+            // over.
             rejection = Reason.MISDIRECTED;
         }
         if (rejection != null) {
@@ -221,7 +224,7 @@ public final class Replica {
                         });
     }
 
-    /** The receiver sets the pace of what it is brought. */
+    /** The reply tells the sender how long to pause, so the receiver controls the delivery rate. */
     private PeerReply handoffReply(WriteRequest.DeliverHint request, UpdateOutcome outcome) {
         if (!(outcome instanceof UpdateOutcome.Durable)) {
             return new PeerReply.Refused(request.id(), shard.epoch(), Reason.of(outcome));
@@ -271,7 +274,8 @@ public final class Replica {
     /** Serves one page of a range read. */
     public void serveRangeRead(NodeId from, ReadRange request) {
         shard.budget().recordPeerRequest();
-        // A repair may complete this replica, or a ring change empty it, while the scan waits.
+        // Checks before and after the scan, because a repair may finish or a ring change may drop
+        // data in between.
         boolean wasVerifiedBeforeScan = countsForQuorum(request.fetch());
         Epoch epoch = shard.epoch();
         Consumer<@Nullable Page<Scan.Entry, Key>> respond =
@@ -312,7 +316,8 @@ public final class Replica {
             return RangeRow.requiringSingleKeyRead(entry.key());
         }
         Siblings siblings = entry.lookup().siblings();
-        // This digest covers the values, because folding can change a map without a new dot.
+        // This digest covers the values, because compacting a map's counters changes the map
+        // without a new dot.
         VersionDigest digest = new ReplicatedRecord(siblings, 1).digest(entry.key());
         return new RangeRow(
                 entry.key().bytes(),

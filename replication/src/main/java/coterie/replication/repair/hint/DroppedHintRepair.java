@@ -45,12 +45,12 @@ import java.util.stream.Collectors;
  */
 public final class DroppedHintRepair {
 
-    /** The most requests of one shard in progress. */
+    /** The maximum number of outstanding requests per shard. */
     static final int MAX_REQUESTS = 64;
 
     static final long TIMEOUT_NANOS = 2_000_000_000L;
 
-    /** How much of the time that has passed here has surely passed by the target's clock. */
+    /** The fraction of a local duration that has certainly elapsed on the target's clock too. */
     private static final double MIN_PEER_CLOCK_RATE = 0.98;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -71,9 +71,13 @@ public final class DroppedHintRepair {
      */
     private record HintsCleared(long commit, long nanos) {}
 
-    /** Asks all targets in reach how things stand, unless that is in progress. */
+    /**
+     * Checks the first two conditions for each pending repair, and queries the responsive targets
+     * for the third, unless queries are still queued.
+     */
     public void checkPendingRepairs() {
-        // In this order: a hint that was kept before the note then stands among the hints.
+        // Reads the repairs before the hints, so that every hint stored before a repair was
+        // recorded is included.
         SortedMap<PendingRepair, Long> pendingRepairs = shard.engine().pendingRepairs();
         Set<NodeId> hintTargets =
                 shard.engine().hintBacklogs().stream()
@@ -85,7 +89,8 @@ public final class DroppedHintRepair {
             boolean isForDroppedHint = repair.reason() == PendingRepair.Reason.MISSED_HINT;
             if (isForDroppedHint
                     && !shard.placement().isReplica(repair.partition(), repair.peer())) {
-                // Nobody reads there any more, and those who took its place had it from all.
+                // The target is no longer a replica, and its successors were compared with all old
+                // replicas.
                 shard.engine()
                         .updatePendingRepairs(
                                 new PendingRepairChange.MarkRepaired(repair, commit), () -> {});
@@ -106,7 +111,10 @@ public final class DroppedHintRepair {
         sendDueQueries();
     }
 
-    /** A record of the partition is damaged: what was proven may have rested on it. */
+    /**
+     * Restarts the procedure for the partition, because the corrupt record may have held the
+     * dropped write.
+     */
     public void onCorruptRecord(PartitionId partition) {
         awaitingVerification.keySet().removeIf(repair -> repair.partition().equals(partition));
     }
@@ -119,7 +127,9 @@ public final class DroppedHintRepair {
                                         || !shard.rings().topology().hasMember(target)));
     }
 
-    /** The shard goes by another epoch: whom a target must be compared with may have changed. */
+    /**
+     * Restarts the procedure, because a target may now have to be compared with different replicas.
+     */
     public void onRingChanged() {
         awaitingVerification.clear();
         repairsToQuery.clear();
@@ -150,7 +160,8 @@ public final class DroppedHintRepair {
     }
 
     private void queryTarget(PendingRepair repair, HintsCleared hintsCleared) {
-        // A duration, because the two have no common clock. In transit it only becomes too short.
+        // Sends a duration, because the nodes share no clock. Network delay only makes the check
+        // stricter.
         long minElapsedNanos =
                 (long) ((shard.environment().nanos() - hintsCleared.nanos()) * MIN_PEER_CLOCK_RATE);
         int withinMillis = (int) Math.min(Integer.MAX_VALUE, minElapsedNanos / NANOS_PER_MILLI);

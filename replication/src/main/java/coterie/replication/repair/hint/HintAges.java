@@ -13,13 +13,16 @@ import java.util.List;
  */
 public final class HintAges {
 
-    /** No hint is kept. */
+    /** The node holds no hints. */
     public static final long NO_HINTS = -1;
 
-    /** There is one of which the age is not known. */
+    /** The age of some hint is unknown. */
     public static final long UNKNOWN = Long.MAX_VALUE;
 
-    /** How much the clocks may differ, and more than hints are late to be counted. */
+    /**
+     * A safety margin for drift between the two clocks, and for the delay until a new hint appears
+     * in the counts.
+     */
     public static final long TOLERANCE_MILLIS = 2_000;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -28,7 +31,7 @@ public final class HintAges {
     private long trustedFromMillis = Long.MAX_VALUE;
 
     /**
-     * The age of the oldest hint in milliseconds, at least so much, {@link #NO_HINTS} or unknown.
+     * Returns an upper bound for the oldest hint's age, or {@link #NO_HINTS} or {@link #UNKNOWN}.
      */
     public long oldestAgeMillis(long nowNanos, long wallMillis, List<HintBacklog> hints) {
         long offsetMillis = wallMillis - nowNanos / NANOS_PER_MILLI;

@@ -38,13 +38,13 @@ public final class HintDelivery {
         }
     }
 
-    /** Looks now, and at every interval from now on. */
+    /** Checks for deliverable hints now, and then periodically. */
     public void start() {
         startDueSessions();
         shard.environment().scheduleAligned(POLL_INTERVAL_NANOS, this::start);
     }
 
-    /** The peer is there: what kept it from its hints may be over. */
+    /** Resets the peer's backoff, and retries immediately. */
     public void onPeerReachable(NodeId peer) {
         RetryState retryState = retryStateByTarget.get(peer);
         if (retryState != null) {
@@ -53,16 +53,16 @@ public final class HintDelivery {
         startDueSessions();
     }
 
-    /**
-     * The shard goes by another epoch: whoever could not take hints may not need to, and others may
-     * have to take them.
-     */
+    /** Resets all backoffs, because undeliverable hints may now belong to other replicas. */
     public void onRingChanged() {
         retryStateByTarget.values().forEach(RetryState::reset);
         startDueSessions();
     }
 
-    /** Whether hints for the target are for others now, wherever it is. */
+    /**
+     * Whether the target's hints must be processed even if it is unreachable, because it has left
+     * the cluster or this node is leaving.
+     */
     private boolean needsRerouting(NodeId target) {
         return !shard.rings().topology().hasMember(target) || shard.placement().isHandingOver();
     }

@@ -44,7 +44,7 @@ final class HintRerouteOperation extends DeliveryOperation<HintRerouteOperation>
     private long pauseNanos;
 
     /**
-     * @param listener hears of the end, once
+     * @param listener is called once, when the operation ends
      */
     HintRerouteOperation(
             ShardContext shard, HintScan.Entry hint, Consumer<HintRerouteOperation> listener) {
@@ -65,7 +65,7 @@ final class HintRerouteOperation extends DeliveryOperation<HintRerouteOperation>
         return replicas.subList(0, Math.min(record.replicaCount(), replicas.size()));
     }
 
-    /** Whether the hint has done its work. */
+    /** Whether enough replicas have stored the record for the hint to be removed. */
     boolean canRemoveHint() {
         return isIdle()
                 && !hasFailure
@@ -75,18 +75,21 @@ final class HintRerouteOperation extends DeliveryOperation<HintRerouteOperation>
                         || (isLeaving && !needsPreviousReplica()));
     }
 
-    /** Whether the ring of before may come back, and any that take it hold it by that one, too. */
+    /**
+     * Whether some possible recipient is also a replica in the previous ring, which a cancellation
+     * would restore.
+     */
     private boolean needsPreviousReplica() {
         return previousReplicas.contains(shard().self())
                 || previousReplicas.stream().anyMatch(currentReplicas::contains);
     }
 
-    /** How long those who took it ask to wait before the next one. */
+    /** The longest pause that any recipient requested. */
     long pauseNanos() {
         return pauseNanos;
     }
 
-    /** It is for the next hint to wait. */
+    /** Only records the pause, which the caller applies before the next hint. */
     @Override
     protected void pause(long nanos) {
         pauseNanos = Math.max(pauseNanos, nanos);

@@ -42,12 +42,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class HintSession extends DeliveryOperation<Boolean> {
 
-    /** The most hints, and bytes of them, that are read ahead. */
+    /** The read-ahead limits, in hints and in bytes. */
     static final int PAGE_HINTS = 1_024;
 
     static final long PAGE_BYTES = 2L << 20;
 
-    /** After which a session ends; the next one goes on. */
+    /** A session ends after this time, and the next session delivers the remaining hints. */
     static final long MAX_DURATION_NANOS = 10_000_000_000L;
 
     private final NodeId target;
@@ -59,9 +59,9 @@ final class HintSession extends DeliveryOperation<Boolean> {
     private boolean hasDeliveredAny;
 
     /**
-     * @param isTargetResponsive whether hints can be brought to the target, or only the oldest be
-     *     looked after
-     * @param listener hears at the end whether all went well
+     * @param isTargetResponsive if false, the session only handles hints that have expired or need
+     *     rerouting
+     * @param listener receives whether the session succeeded
      */
     HintSession(
             ShardContext shard,
@@ -108,7 +108,7 @@ final class HintSession extends DeliveryOperation<Boolean> {
         sendMoreOrFinish();
     }
 
-    /** Each hint that was read is charged once, whatever becomes of it. */
+    /** Charges each hint to the background budget once, whether or not it is delivered. */
     private void processHint(HintScan.Entry entry) {
         long costBytes = accountedBytes(entry);
         boolean tooOld = isTooOld(entry.hint());
@@ -119,14 +119,14 @@ final class HintSession extends DeliveryOperation<Boolean> {
         } else if (needsRerouting(partition, replicaCount)) {
             reroute(entry);
         } else if (!shard().placement().shouldReceive(partition, target, replicaCount)) {
-            // It loses the partition, unless the change is cancelled yet.
+            // The target is losing the partition, but the ring change can still be cancelled.
             hasSkippedHints = true;
         } else if (isTargetResponsive) {
             sendHintToTarget(entry);
         } else if (tooOld) {
             offerToOtherPrimary(entry);
         } else {
-            // Those that follow are younger.
+            // The remaining hints are newer, so they have not expired either.
             costBytes += readAhead.stream().mapToLong(HintSession::accountedBytes).sum();
             readAhead.clear();
             resumeAfter = null;
@@ -143,7 +143,7 @@ final class HintSession extends DeliveryOperation<Boolean> {
                 > shard().settings().hints().maxAgeMillis();
     }
 
-    /** Whether it is to go to others than its target. */
+    /** Whether the hint must go to the key's current replicas instead of its target. */
     private boolean needsRerouting(PartitionId partition, int replicaCount) {
         ReplicaPlacement placement = shard().placement();
         return placement.isHandingOver()
@@ -189,9 +189,9 @@ final class HintSession extends DeliveryOperation<Boolean> {
     }
 
     /**
-     * A counted hint whose target stays away goes to any other primary that can be reached. While
-     * the ring changes it has to be one by both rings: a newcomer whose change is cancelled goes,
-     * with what it alone holds.
+     * Sends an expired hint that counted towards W to another responsive primary. During a ring
+     * change, that node must be a primary in both rings, because a joining node's data is lost if
+     * its join is cancelled.
      */
     private void offerToOtherPrimary(HintScan.Entry entry) {
         Key key = entry.key();
@@ -224,7 +224,10 @@ final class HintSession extends DeliveryOperation<Boolean> {
         }
     }
 
-    /** What is given up is noted first: a crash in between must not make the loss a silent one. */
+    /**
+     * Records a pending repair before it drops the hint, so that a crash in between cannot hide the
+     * loss.
+     */
     private void dropExpired(HintScan.Entry entry) {
         shard().recordEvent(Event.HINT_EXPIRED);
         PendingRepair pendingRepair =
@@ -261,7 +264,10 @@ final class HintSession extends DeliveryOperation<Boolean> {
         return new Slot.Hint(target, entry.key());
     }
 
-    /** Large hints keep the window full all the time, so that alone is no reason to back off. */
+    /**
+     * Large hints keep the send window full, so a full window counts as a failure only if nothing
+     * was delivered.
+     */
     @Override
     protected void onDeadline() {
         finish(hasDeliveredAny || !isSendWindowFull());

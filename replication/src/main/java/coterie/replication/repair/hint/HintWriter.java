@@ -20,7 +20,9 @@ import java.util.TreeSet;
  */
 public final class HintWriter {
 
-    /** After which a note that was not stored is written again at the next occasion. */
+    /**
+     * If a pending repair is not durable after this time, the next failed hint records it again.
+     */
     public static final long RECORD_REPAIR_TIMEOUT_NANOS = 5_000_000_000L;
 
     private final ShardContext shard;
@@ -30,7 +32,7 @@ public final class HintWriter {
         this.shard = shard;
     }
 
-    /** Keeps the record for a primary that has not acknowledged it. */
+    /** Stores the record as a hint for a primary that has not acknowledged it. */
     public void store(NodeId primary, Key key, StoredRecord record) {
         if (shard.areHintsEnabled()) {
             shard.recordEvent(Event.HINT_STORED);
@@ -47,12 +49,13 @@ public final class HintWriter {
         }
     }
 
-    /** No hint could be kept: a comparison with the primary is noted as owed in its place. */
+    /** Records that the primary needs anti-entropy repair, because its hint could not be stored. */
     private void recordPendingRepair(NodeId primary, Key key) {
         PartitionId partition = shard.rings().partitionOf(key);
         PendingRepair pendingRepair =
                 new PendingRepair(partition, primary, PendingRepair.Reason.MISSED_HINT);
-        // A note on its way to the disk will be later than this miss, so it serves for it as well.
+        // A pending repair that is still being written commits after this failure, so it covers
+        // this hint too.
         if (repairsBeingRecorded.add(pendingRepair)) {
             shard.recordEvent(Event.HINT_NOT_STORED);
             shard.engine()

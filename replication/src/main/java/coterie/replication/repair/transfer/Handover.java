@@ -20,24 +20,24 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Hands over the records of one partition that this node should not hold: those with too few copies
- * to reach its position in the preference list. It ensures that all their replicas have them, and
- * then drops them if requested.
+ * Hands over the surplus records of one partition: those whose N is too small to include this
+ * node's position in the preference list. It ensures that all their replicas have them, and then
+ * drops them if requested.
  *
  * <p>An unreadable record stays, because its replicas are unknown and it counts in no quorum. An
- * unverified replacement for such a record also stays. Its replication factor is unknown, and
- * without it the node would not know that it has lost data.
+ * unverified replacement for such a record also stays. Its N is unknown, and without it the node
+ * would not know that it has lost data.
  */
 final class Handover {
 
-    /** The most records, and bytes of them, of one step. */
+    /** The page limits, in records and in bytes. */
     static final int PAGE_RECORDS = 128;
 
     static final long PAGE_BYTES = 512L << 10;
 
     private static final Backoff RETRY_BACKOFF = new Backoff(500_000_000L, 10_000_000_000L);
 
-    /** For a record that stays until it is verified, which takes all replicas. */
+    /** A slower backoff for unverified records, whose recovery needs all replicas to respond. */
     private static final Backoff UNVERIFIED_RETRY_BACKOFF =
             new Backoff(500_000_000L, HandoverScheduler.RECHECK_INTERVAL_NANOS);
 
@@ -53,7 +53,7 @@ final class Handover {
     private int failures;
 
     /**
-     * @param shouldDrop whether the records are dropped in the end
+     * @param shouldDrop whether to drop the records after the handover
      */
     Handover(
             ShardContext shard,
@@ -73,7 +73,10 @@ final class Handover {
                         this::isEpochCurrent);
     }
 
-    /** The place of this node by the ring of reads, or one behind the last. */
+    /**
+     * Returns this node's index in the read ring's preference list, or the maximum N if it is not a
+     * replica.
+     */
     static int preferenceListIndex(ShardContext shard, PartitionId partition) {
         List<NodeId> replicas = shard.placement().readReplicas(partition);
         int preferenceListIndex = replicas.indexOf(shard.self());
@@ -91,9 +94,9 @@ final class Handover {
     }
 
     /**
-     * Goes on from where the last attempt ended.
+     * Resumes where the last attempt ended.
      *
-     * @param listener hears at its end whether nothing is left
+     * @param listener receives whether the handover is complete
      */
     void attempt(Consumer<Boolean> listener) {
         if (pages.position() != null) {
@@ -137,7 +140,7 @@ final class Handover {
                 (page, next) -> handOver(page, next, listener),
                 () -> {
                     if (isEpochCurrent() && needsRescan) {
-                        // What was dropped is gone when a look through all of it finds nothing.
+                        // Dropping is complete only when a full pass finds no surplus records.
                         attempt(listener);
                     } else {
                         listener.accept(isEpochCurrent() && !hasUnverifiedRecords);

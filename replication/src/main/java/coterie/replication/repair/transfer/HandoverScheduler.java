@@ -19,10 +19,9 @@ import java.util.TreeSet;
  */
 final class HandoverScheduler {
 
-    /** The most partitions that are gone through at a time. */
+    /** The maximum number of partitions that are handed over concurrently. */
     static final int MAX_RUNNING = 4;
 
-    /** After which it looks again. */
     static final long RECHECK_INTERVAL_NANOS = 60_000_000_000L;
 
     private final ShardContext shard;
@@ -33,8 +32,7 @@ final class HandoverScheduler {
     private final JobQueue<Handover, Boolean> jobs;
 
     /**
-     * @param partitions those of the shard
-     * @param onProgress is run when there is less left
+     * @param onProgress runs whenever a partition's handover completes
      */
     HandoverScheduler(
             ShardContext shard,
@@ -51,13 +49,12 @@ final class HandoverScheduler {
         partitions.stream().filter(this::mayHaveSurplusRecords).forEach(remaining::add);
     }
 
-    /** Begins to work. */
     void start() {
         onRingChanged();
         scheduleRecheck();
     }
 
-    /** The shard goes by another epoch: all begins again. */
+    /** Restarts all handovers for the new epoch. */
     void onRingChanged() {
         jobs.clear();
         remaining.clear();
@@ -70,17 +67,17 @@ final class HandoverScheduler {
         }
     }
 
-    /** Whether something is to be handed over before this node may go. */
+    /** Whether this node is leaving, and must hand over its data first. */
     boolean isHandingOver() {
         return shard.placement().isHandingOver();
     }
 
-    /** Whether the cluster waits for this node to drop something. */
+    /** Whether the cluster is waiting for this node to drop data that it no longer replicates. */
     boolean isDropping() {
         return shard.rings().metadata().membership().pendingDrops().containsKey(shard.self());
     }
 
-    /** How many partitions may hold something that is to be handed over, or dropped. */
+    /** The number of partitions that may still have records to hand over or drop. */
     int remainingPartitions() {
         return remaining.size();
     }

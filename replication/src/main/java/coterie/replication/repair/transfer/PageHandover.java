@@ -44,19 +44,18 @@ final class PageHandover extends DeliveryOperation<PageHandover.Outcome> {
     /** A record, and a replica that lacks it. */
     private record Delivery(NodeId replica, SurplusRecord surplus) {}
 
-    /** How it ended. */
     enum Outcome {
-        /** All that was to be dropped is. */
+        /** All records were handed over, and dropped if requested. */
         DONE,
-        /** Some record has changed meanwhile, and stays. */
+        /** A record changed during the handover, and was not dropped. */
         CHANGED,
-        /** Somebody did not answer, or did not take what was brought. Nothing was dropped. */
+        /** A replica did not reply, or did not store a record. Nothing was dropped. */
         FAILED
     }
 
     /**
      * @param records at least one, at most {@value RepairRequest#MAX_VERSIONS}
-     * @param shouldDrop whether they are dropped in the end
+     * @param shouldDrop whether to drop the records after the handover
      */
     PageHandover(
             ShardContext shard,

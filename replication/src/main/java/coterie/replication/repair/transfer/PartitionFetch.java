@@ -54,8 +54,8 @@ final class PartitionFetch {
     private int failures;
 
     /**
-     * @param deadMembers the members that go, and for which nobody waits
-     * @param onProgress is run when there is more to tell
+     * @param deadMembers departing members that are treated as dead, and are not waited for
+     * @param onProgress runs when the reported progress changes
      */
     PartitionFetch(
             RepairContext repairContext,
@@ -81,7 +81,7 @@ final class PartitionFetch {
         return incoming.partition();
     }
 
-    /** From whom records were last copied, or null before. */
+    /** The replica from which records were last requested, or null before the first request. */
     @Nullable NodeId source() {
         return source;
     }
@@ -94,7 +94,6 @@ final class PartitionFetch {
         return copiedBytes;
     }
 
-    /** About how many keys there are, as far as is known. */
     long estimatedTotalKeys() {
         return estimatedTotalKeys;
     }
@@ -105,9 +104,9 @@ final class PartitionFetch {
     }
 
     /**
-     * Goes on from where the last attempt ended.
+     * Resumes where the last attempt ended.
      *
-     * @param listener hears at its end whether the replica is made
+     * @param listener receives whether the new replica is complete
      */
     void attempt(Consumer<Boolean> listener) {
         if (oldReplicas.isEmpty()) {
@@ -121,12 +120,13 @@ final class PartitionFetch {
         }
     }
 
-    /** Whether the shard goes by another epoch than that for which the replica is to be made. */
     private boolean hasEpochChanged() {
         return !shard.epoch().equals(epoch);
     }
 
-    /** Those that hold all of the records first; the others hold some. */
+    /**
+     * Returns the responsive old replicas, starting with those that hold all the required records.
+     */
     private List<NodeId> sources() {
         List<NodeId> order = new ArrayList<>(shard.rankByLatency(oldReplicas));
         order.removeIf(node -> !shard.isResponsive(node));
@@ -181,7 +181,10 @@ final class PartitionFetch {
         page.runWhenBudgetAllows(isCopied ? () -> compare(listener) : () -> copy(listener));
     }
 
-    /** Hashes are spread evenly, so what share of them is behind tells what share of the keys. */
+    /**
+     * Estimates the fraction of the partition's keys up to this key, since hashes are uniformly
+     * distributed.
+     */
     private double fractionBefore(Key key) {
         HashRange range = shard.rings().readRing().partitioner().range(partition());
         double width = unsigned(range.last() - range.first()) + 1;
@@ -229,7 +232,8 @@ final class PartitionFetch {
     }
 
     /**
-     * A node that was no replica at all, and lost its disk while it was made one, has it all again.
+     * If this node was not a replica before, the fetch has also restored everything that it could
+     * have lost with its disk.
      */
     private void clearDataLossRepairs() {
         if (incoming.previousPosition() < IncomingReplica.MAX_REPLICAS) {

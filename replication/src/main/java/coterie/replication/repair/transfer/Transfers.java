@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Transfers {
 
-    /** The most replicas of one shard that are made at a time. */
+    /** The maximum number of partitions that one shard fetches concurrently. */
     static final int MAX_CONCURRENT_FETCHES = 4;
 
     private final RepairContext repairContext;
@@ -39,9 +39,6 @@ public final class Transfers {
     private @Nullable Epoch epochReachedByAllMembers;
     private volatile TransferStatus status;
 
-    /**
-     * @param partitions those of the shard
-     */
     public Transfers(RepairContext repairContext, List<PartitionId> partitions) {
         this.repairContext = repairContext;
         this.shard = repairContext.shard();
@@ -59,12 +56,10 @@ public final class Transfers {
         this.status = computeStatus();
     }
 
-    /** Begins to hand over what there is to hand over. */
     public void start() {
         handovers.start();
     }
 
-    /** The shard goes by another epoch. */
     public void onRingChanged() {
         planFetches();
         handovers.onRingChanged();
@@ -72,7 +67,7 @@ public final class Transfers {
         startFetchesIfAllowed();
     }
 
-    /** Every member has come to the epoch, with which a change begins. */
+    /** Called once every member has reached the first epoch of a ring change. */
     public void allowFetching(Epoch epoch) {
         if (epochReachedByAllMembers == null || epochReachedByAllMembers.compareTo(epoch) < 0) {
             epochReachedByAllMembers = epoch;
@@ -80,7 +75,7 @@ public final class Transfers {
         }
     }
 
-    /** How far it is; from any thread. */
+    /** Thread-safe. */
     public TransferStatus status() {
         TransferStatus published = status;
         boolean isHandingOver = published.handoversLeft() > 0;
@@ -89,7 +84,9 @@ public final class Transfers {
                 : published;
     }
 
-    /** Which replicas are to be made; in the second step of a change all of them are. */
+    /**
+     * Determines which new replicas to build. After the first step of a ring change, none remain.
+     */
     private void planFetches() {
         jobs.clear();
         remainingFetches = 0;

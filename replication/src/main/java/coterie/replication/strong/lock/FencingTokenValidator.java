@@ -19,14 +19,19 @@ public final class FencingTokenValidator {
 
     private final StrongKeys keys;
 
-    /** The newest token that was seen of each lock; tokens only grow, so it never gets wrong. */
+    /**
+     * The newest known token of each lock. Tokens only increase, so an entry is always a valid
+     * lower bound.
+     */
     private final Cache<String, Long> newestTokens =
             Caffeine.newBuilder()
                     .executor(Runnable::run)
                     .maximumSize(LockVersionTimes.MAX_LOCKS)
                     .build();
 
-    /** Of the locks that are kept in these keys. */
+    /**
+     * @param keys the strong keys that store the locks
+     */
     public FencingTokenValidator(StrongKeys keys) {
         this.keys = keys;
     }
@@ -58,8 +63,8 @@ public final class FencingTokenValidator {
     }
 
     /**
-     * Tells the lock's newest token, or an older one that is at least the fence's; 0 where nobody
-     * has ever taken the lock.
+     * Finds the lock's newest token, or 0 if it was never acquired. Uses the cached token instead
+     * if that is at least the given one.
      */
     private void findNewestToken(
             FencingToken fencingToken,

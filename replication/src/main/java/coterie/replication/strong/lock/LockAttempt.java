@@ -3,28 +3,26 @@ package coterie.replication.strong.lock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules that decide a lock request's next step from the lock's current state, without time or
- * messages.
+ * Decides a lock request's next step from the lock's current state. It uses no clock and does no
+ * I/O.
  *
  * @param id lets the request recognise its own write across retries
  */
 record LockAttempt(LockRequest request, long id) {
 
-    /** What is to be done next. */
+    /** The next action of a lock request. */
     sealed interface Step {
 
         /** Write this state to the key, provided that the key is unchanged. */
         record Write(LockState next) implements Step {}
 
-        /** The request is over, unless it can wait for the lock. */
+        /** Complete the request with this outcome, unless it can wait for the lock. */
         record Respond(LockOutcome outcome) implements Step {}
     }
 
     /**
-     * The next step.
-     *
-     * @param state null where nobody has ever taken the lock
-     * @param isExpired whether the holder's time is over by all clocks
+     * @param state null if the lock was never acquired
+     * @param isExpired whether the holder's TTL has passed, even allowing for clock drift
      */
     Step nextStep(@Nullable LockState state, boolean isExpired) {
         return switch (request) {
@@ -53,7 +51,8 @@ record LockAttempt(LockRequest request, long id) {
     }
 
     /**
-     * Time does not matter here: a lock that has run out is its holder's until another takes it.
+     * Ignores the TTL: an expired lock still belongs to its holder until another client acquires
+     * it.
      */
     private Step renewOrRelease(long token, boolean isRenewal, @Nullable LockState state) {
         if (state == null || token > state.token()) {

@@ -7,11 +7,11 @@ import java.util.regex.Pattern;
 /**
  * The name of a lock.
  *
- * @param value as {@link #RULE} says
+ * @param value a string that satisfies {@link #RULE}
  */
 public record LockName(String value) {
 
-    /** What a name may be, for error messages. */
+    /** Describes valid names, for error messages. */
     public static final String RULE =
             "1 to "
                     + Key.MAX_BUCKET_LENGTH
@@ -21,7 +21,7 @@ public record LockName(String value) {
     private static final Pattern SEPARATOR = Pattern.compile("[:/]");
 
     /**
-     * @throws IllegalArgumentException naming the offender and the rule
+     * @throws IllegalArgumentException if the name is invalid
      */
     public LockName {
         if (!isValid(value)) {

@@ -7,42 +7,42 @@ import java.time.Duration;
 public sealed interface LockOutcome {
 
     /**
-     * The token holds the lock. The TTL counts from when the request was sent, because others may
-     * have started counting before the response arrived.
+     * The client holds the lock. It must count the TTL from when it sent the request, because other
+     * nodes may start counting before the response arrives.
      *
-     * @param token higher than that of any earlier holder
+     * @param token the fencing token, which is higher than that of any earlier holder
      */
     record Held(long token, Duration ttl) implements LockOutcome {}
 
-    /** The answer to {@link LockRequest.Inspect} while the lock is held. */
+    /** The result of {@link LockRequest.Inspect} while the lock is held. */
     record Holder(String owner, long token, Duration ttl) implements LockOutcome {}
 
-    /** The answer to {@link LockRequest.Inspect} if the lock could be acquired. */
+    /** The result of {@link LockRequest.Inspect} if the lock is available. */
     enum Free implements LockOutcome {
         FREE
     }
 
-    /** The token no longer holds the lock, and nobody else has taken it since. */
+    /** The lock was released, and no other client has acquired it since. */
     enum Released implements LockOutcome {
         RELEASED
     }
 
-    /** Another holds the lock. */
+    /** Another client holds the lock. */
     record Locked(String owner) implements LockOutcome {}
 
-    /** The token that was named held the lock once, and nobody does now. */
+    /** The request's token no longer holds the lock, and the lock is free. */
     enum Lost implements LockOutcome {
         LOST
     }
 
     /**
-     * The token that was named has never been given.
+     * The lock has never issued the request's token.
      *
-     * @param newestToken the last one that was, or 0 where nobody ever took the lock
+     * @param newestToken the last token issued, or 0 if the lock was never acquired
      */
     record UnknownToken(long token, long newestToken) implements LockOutcome {}
 
-    /** The request waited for the lock until its client was gone. */
+    /** The client disconnected while the request waited for the lock. */
     enum Abandoned implements LockOutcome {
         ABANDONED
     }

@@ -19,6 +19,6 @@ public interface LockPort {
     /** Runs the task once after the delay. */
     void schedule(long delayNanos, Runnable task);
 
-    /** Reads or changes a strong key, as {@link coterie.replication.api.StrongKeys#execute}. */
+    /** Reads or changes a strong key; see {@link coterie.replication.api.StrongKeys#execute}. */
     void execute(StrongRequest request, Consumer<StrongOutcome> listener);
 }

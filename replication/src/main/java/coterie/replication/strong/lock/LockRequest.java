@@ -5,33 +5,29 @@ import java.time.Duration;
 /** A request to acquire, inspect, renew or release a lock. */
 public sealed interface LockRequest {
 
-    /** The lock that it is about. */
     LockName name();
 
     /**
-     * Takes the lock if nobody holds it.
+     * Acquires the lock if it is free.
      *
-     * @param owner tells others who holds it, and decides nothing
-     * @param ttl after which others may take the lock, unless it is renewed
+     * @param owner a label that shows other clients who holds the lock; purely informational
+     * @param ttl the time after which other clients may acquire the lock, unless it is renewed
      * @param maxWait how long to wait for a lock that is held
      */
     record Acquire(LockName name, String owner, Duration ttl, Duration maxWait)
             implements LockRequest {
 
-        /** The most characters of an owner. */
         public static final int MAX_OWNER_LENGTH = 200;
 
-        /** The shortest time for which a lock can be had. */
         public static final Duration MIN_TTL = Duration.ofSeconds(1);
 
-        /** The longest time for which a lock can be had. */
         public static final Duration MAX_TTL = Duration.ofHours(1);
 
-        /** The longest wait; whoever wants to wait longer asks again. */
+        /** A client that wants to wait longer must repeat its request. */
         public static final Duration MAX_WAIT = Duration.ofSeconds(50);
     }
 
-    /** Asks who holds the lock. */
+    /** Returns the lock's current holder. */
     record Inspect(LockName name) implements LockRequest {}
 
     /** Restarts the lock's TTL. */

@@ -20,7 +20,7 @@ record LockState(long token, boolean isHeld, String owner, Duration ttl, long at
     private static final String CONTENT_TYPE = "application/octet-stream";
     private static final int FORMAT = 1;
 
-    /** The same lock as another request leaves it. */
+    /** Returns the state after a renewal or release. */
     LockState updatedBy(long newAttemptId, boolean staysHeld) {
         return new LockState(token, staysHeld, owner, ttl, newAttemptId);
     }
@@ -49,7 +49,7 @@ record LockState(long token, boolean isHeld, String owner, Duration ttl, long at
         return new LockState(token, isHeld, in.text(), ttl, attemptId);
     }
 
-    /** What a client is told of a lock that cannot be decoded. */
+    /** The failure to return to a client if a lock cannot be decoded. */
     static Failure decodingFailure(MalformedException e) {
         return new Failure.NotReady("a lock that this node cannot read: " + e.getMessage());
     }

@@ -15,15 +15,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes lock requests. Used only on the thread of its port.
+ * Executes lock requests. Used only on the thread of its {@link LockPort}.
  *
- * <p>No clock is shared. The holder counts its TTL from when it sent the request. Others count from
- * when a replica first stored that request's write, which is later. They wait 3% longer, because
- * two clocks with 1% drift each can differ by a factor of 1.01 / 0.99 = 1.0202.
+ * <p>Expiry needs no synchronised clocks. The holder counts its TTL from when it sent the request.
+ * Nodes count from when a replica first stored that request's write, which is later. They wait 3%
+ * longer, because two clocks with 1% drift each can differ by a factor of 1.01 / 0.99 = 1.0202.
  */
 public final class Locks {
 
-    /** So many requests may wait for locks at once. */
+    /** The maximum number of requests that wait for locks at the same time. */
     public static final int MAX_WAITING = 1_000;
 
     private static final Backoff RETRY_BACKOFF = new Backoff(50_000_000L, 1_000_000_000L);
@@ -33,17 +33,15 @@ public final class Locks {
     private final LockVersionTimes versionTimes = new LockVersionTimes();
     private int waitingRequests;
 
-    /** Locks that are kept in the strong keys behind the port. */
     public Locks(LockPort port) {
         this.port = port;
     }
 
     /**
-     * Carries out a request.
+     * Executes a request.
      *
-     * @param timeoutNanos after which it fails, not counting how long it waits for the lock
-     * @param isClientConnected asked while it waits: whether there still is somebody to take the
-     *     lock
+     * @param timeoutNanos the timeout, excluding the time spent waiting for the lock
+     * @param isClientConnected polled while the request waits; if false, the request is abandoned
      */
     public void request(
             LockRequest request,
@@ -53,7 +51,7 @@ public final class Locks {
         new Operation(request, timeoutNanos, isClientConnected, listener).readLock();
     }
 
-    /** For how long a lock must have been seen unchanged before others may take it. */
+    /** How long a lock must have been unchanged before another client may acquire it. */
     static long expiresAfterNanos(Duration ttl) {
         return ttl.toNanos() / 100 * 103;
     }
@@ -61,7 +59,7 @@ public final class Locks {
     /**
      * A write that may still take effect while the lock has the version that the write expects.
      *
-     * @param expectedVersion the version that it was to replace, or null for none
+     * @param expectedVersion null if the write expects the key to be absent
      */
     private record UncertainWrite(@Nullable Version expectedVersion, Failure failure) {}
 
@@ -97,7 +95,7 @@ public final class Locks {
         }
 
         private void send(StrongRequest.Action action, Consumer<StrongOutcome> onOutcome) {
-            // Half of the time is left for finding out what has become of a write.
+            // Keeps half of the remaining time for finding out whether a failed write took effect.
             long stepTimeoutNanos = Math.min(timeoutNanos, remainingNanos() / 2);
             port.execute(
                     new StrongRequest(
@@ -135,11 +133,12 @@ public final class Locks {
                         StrongOutcome.Fenced _,
                         StrongOutcome.IdInUse _,
                         StrongOutcome.Unresolved _ ->
-                        throw new IllegalStateException("a read ended in " + outcome);
+                        throw new IllegalStateException(
+                                "unexpected outcome of a lock read: " + outcome);
             }
         }
 
-        /** Takes the next step from what the lock is now. */
+        /** Takes the next step, given the lock's current state. */
         private void advance(@Nullable Version version, @Nullable LockState state, long ageNanos) {
             if (uncertainWrite != null
                     && !Objects.equals(uncertainWrite.expectedVersion(), version)) {
@@ -189,11 +188,12 @@ public final class Locks {
                         StrongOutcome.Fenced _,
                         StrongOutcome.IdInUse _,
                         StrongOutcome.Unresolved _ ->
-                        throw new IllegalStateException("a write ended in " + outcome);
+                        throw new IllegalStateException(
+                                "unexpected outcome of a lock write: " + outcome);
             }
         }
 
-        /** Tries again where something hangs on it: a write's outcome, or a wait. */
+        /** Retries only if a write's outcome is unknown, or the request is waiting for the lock. */
         private void onFailure(Failure failure) {
             long pauseNanos = RETRY_BACKOFF.jitteredDelayNanos(retries++, port.random());
             if ((uncertainWrite == null && !isWaiting) || remainingNanos() <= pauseNanos) {
@@ -214,7 +214,7 @@ public final class Locks {
                 waitingRequests++;
                 isWaiting = true;
             }
-            // Those that wait for the same lock see it run out at the same moment.
+            // Adds jitter, because all waiters see the lock expire at the same moment.
             long nanosUntilFree =
                     nanosUntilExpiry + port.random().nextLong(RETRY_BACKOFF.initialDelayNanos());
             long pauseNanos =

@@ -18,8 +18,8 @@ public final class Acceptor {
     private @Nullable Register register;
 
     /**
-     * @param register what is stored under the key, or null
-     * @param isRingSettled whether the ring is not changing
+     * @param register the key's stored register, or null
+     * @param isRingSettled whether no ring change is in progress
      */
     public Acceptor(PartitionState partition, @Nullable Register register, boolean isRingSettled) {
         this.partition = partition;
@@ -30,7 +30,10 @@ public final class Acceptor {
         this.isRingSettled = isRingSettled;
     }
 
-    /** One whose register cannot be read. It may have promised whatever anybody was promised. */
+    /**
+     * Creates an acceptor whose register is unreadable. It assumes that it has promised the
+     * partition's highest ballot.
+     */
     public static Acceptor forCorruptRegister(PartitionState partition, boolean isRingSettled) {
         Register placeholder =
                 new Register(
@@ -43,17 +46,17 @@ public final class Acceptor {
         return new Acceptor(partition, placeholder, isRingSettled);
     }
 
-    /** What is to be stored of the partition. */
+    /** The partition state that the caller must store. */
     public PartitionState partition() {
         return partition;
     }
 
-    /** What is to be stored under the key, or null for nothing. */
+    /** The register that the caller must store, or null if the key should have none. */
     public @Nullable Register register() {
         return register;
     }
 
-    /** Answers, and becomes what is to be stored. */
+    /** Applies the request to this acceptor's state, and returns the reply. */
     public AcceptorReply handle(AcceptorRequest request) {
         return switch (request) {
             case AcceptorRequest.Read.READ -> stateReply(registerOrEmpty());
@@ -69,7 +72,10 @@ public final class Acceptor {
         };
     }
 
-    /** An operator has accepted that its last vote is lost: it goes on from the newest copy. */
+    /**
+     * Replaces a corrupt register with the newest copy, after an operator has accepted the loss of
+     * its last vote.
+     */
     public void salvage(AcceptorRequest.Copy newest) {
         Register current = registerOrEmpty();
         if (current.voteIntegrity() == VoteIntegrity.CORRUPT) {
@@ -84,7 +90,10 @@ public final class Acceptor {
         }
     }
 
-    /** Where nothing is stored, the partition's floor is promised. */
+    /**
+     * A key without a register counts as having promised {@link PartitionState#promiseFloor}, the
+     * partition's default promise.
+     */
     private Register registerOrEmpty() {
         Register stored = register;
         return stored != null
@@ -106,7 +115,10 @@ public final class Acceptor {
         };
     }
 
-    /** One that knows of no vote at all agrees with all who know of none. */
+    /**
+     * A complete replica without any vote counts as having voted for the empty state, so that a
+     * quorum can agree on an unwritten key.
+     */
     private AcceptorReply.CurrentState stateReply(Register current) {
         boolean isComplete = isComplete(current);
         boolean voted = isComplete && (current.voted() || current.ballot().equals(Ballot.NONE));
@@ -180,8 +192,9 @@ public final class Acceptor {
     }
 
     /**
-     * A tombstone goes, and so does a register that holds nothing but a promise. What it has
-     * promised goes over to the floor, past the whole round, so that the tokens of locks grow on.
+     * Removes a tombstone, or a register that holds only a promise. Raises the partition's floor
+     * above the entire round of that promise, so that the promise is kept and the key's ballots
+     * keep increasing.
      */
     private AcceptorReply purge(Ballot ballot) {
         Register current = register;

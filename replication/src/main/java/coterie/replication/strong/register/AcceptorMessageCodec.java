@@ -6,14 +6,15 @@ import coterie.storage.binary.Output;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes acceptor requests and responses.
+ * Encodes and decodes acceptor requests and replies. Each starts with a u8 kind.
  *
- * <pre>
- * request   u8: 0 read; 1 prepare, a ballot; 2 accept, a ballot, a state, a ballot; 3 copy, a ballot
- *            and a state; 4 hold, a ballot; 5 drop, a ballot; 6 read without the value
- * answer     u8: 0 known, u8 flags: 1 voted, 2 whole, a ballot and a state; 1 voted, u8: 1 where the
- *            next ballot is promised; 2 rejected, a ballot; 3 holds, u8: 1 if so
- * </pre>
+ * <p>Requests: 0 {@code Read}; 1 {@code Prepare} (ballot); 2 {@code Accept} (ballot, state, next
+ * ballot); 3 {@code Copy} (ballot, state); 4 {@code CheckTombstone} (ballot); 5 {@code
+ * PurgeTombstone} (ballot); 6 {@code Read} without the value.
+ *
+ * <p>Replies: 0 {@code CurrentState} (u8 flags with 1 for voted and 2 for complete, ballot, state);
+ * 1 {@code Voted} (u8, 1 if the next ballot is promised); 2 {@code Refused} (ballot); 3 {@code
+ * Confirmation} (u8, 1 if confirmed).
  */
 public final class AcceptorMessageCodec {
 
@@ -36,7 +37,6 @@ public final class AcceptorMessageCodec {
 
     private AcceptorMessageCodec() {}
 
-    /** Writes a request. */
     public static void encode(Output out, AcceptorRequest request) {
         switch (request) {
             case AcceptorRequest.Read.READ -> out.u8(READ);
@@ -63,7 +63,6 @@ public final class AcceptorMessageCodec {
         RegisterCodec.encode(out, ballot);
     }
 
-    /** Reads one. */
     public static AcceptorRequest decodeRequest(Input in) throws MalformedException {
         int kind = in.u8();
         return switch (kind) {
@@ -82,11 +81,10 @@ public final class AcceptorMessageCodec {
                     new AcceptorRequest.CheckTombstone(RegisterCodec.decodeBallot(in));
             case PURGE_TOMBSTONE ->
                     new AcceptorRequest.PurgeTombstone(RegisterCodec.decodeBallot(in));
-            default -> throw new MalformedException("a question of the unknown kind " + kind);
+            default -> throw new MalformedException("unknown acceptor request kind: " + kind);
         };
     }
 
-    /** Writes an answer. */
     public static void encode(Output out, AcceptorReply reply) {
         switch (reply) {
             case AcceptorReply.CurrentState(
@@ -111,7 +109,7 @@ public final class AcceptorMessageCodec {
         }
     }
 
-    /** Reads one, or null where only a newer version knows its kind. */
+    /** Returns null for an unknown kind of reply, which a newer version may send. */
     public static @Nullable AcceptorReply decodeReply(Input in) throws MalformedException {
         return switch (in.u8()) {
             case CURRENT_STATE -> {

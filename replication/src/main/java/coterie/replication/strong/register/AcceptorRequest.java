@@ -6,7 +6,7 @@ public sealed interface AcceptorRequest {
     /** Requests the acceptor's state. */
     enum Read implements AcceptorRequest {
         READ,
-        /** Without the value, which another replica sends. */
+        /** Omits the value, which another replica sends. */
         WITHOUT_VALUE
     }
 
@@ -14,7 +14,7 @@ public sealed interface AcceptorRequest {
     record Prepare(Ballot ballot) implements AcceptorRequest {}
 
     /**
-     * Phase 2: to vote for a state.
+     * Phase 2: requests a vote for a state.
      *
      * @param nextBallot a higher ballot, to be promised along with the vote, so that the proposer's
      *     next round needs no phase 1
@@ -22,12 +22,15 @@ public sealed interface AcceptorRequest {
     record Accept(Ballot ballot, RegisterState state, Ballot nextBallot)
             implements AcceptorRequest {}
 
-    /** Offers another replica's state. */
+    /**
+     * Asks the acceptor to store another replica's state if it is newer than its own. This does not
+     * count as a vote.
+     */
     record Copy(Ballot ballot, RegisterState state) implements AcceptorRequest {}
 
     /**
-     * Asks whether the acceptor voted for an unfenced tombstone in this ballot, and holds nothing
-     * newer.
+     * The check before a purge: asks whether the acceptor voted in this ballot for a tombstone
+     * without a fencing token, and holds nothing newer.
      */
     record CheckTombstone(Ballot ballot) implements AcceptorRequest {}
 

@@ -19,7 +19,7 @@ public record AcceptorSet(List<List<NodeId>> primariesByRing) {
         primariesByRing = List.copyOf(primariesByRing);
     }
 
-    /** All of them, each once, in the order of the lists. */
+    /** The distinct acceptors, in the order of the lists. */
     public List<NodeId> members() {
         if (primariesByRing.size() == 1) {
             return primariesByRing.getFirst();
@@ -29,19 +29,20 @@ public record AcceptorSet(List<List<NodeId>> primariesByRing) {
         return new ArrayList<>(members);
     }
 
-    /** How many are a majority of the present list. */
+    /** The size of a majority of the current ring's primaries. */
     public int majority() {
         return primariesByRing.getFirst().size() / 2 + 1;
     }
 
-    /** Whether these are a quorum. */
+    /** Whether the matching nodes form a majority of each list. */
     public boolean isQuorum(Predicate<NodeId> hasResponded) {
         return isQuorum(hasResponded, hasResponded);
     }
 
     /**
-     * Whether these are a quorum that knows all that was chosen: in a list to come, a replica
-     * counts whether or not it is whole, for there is nothing yet that only such lists have chosen.
+     * Whether the nodes form a quorum that is certain to know the chosen state. In the current ring
+     * only complete replicas count. In the next ring any replica counts, because no state has yet
+     * been chosen by that ring alone.
      */
     boolean isQuorum(Predicate<NodeId> hasResponded, Predicate<NodeId> hasRespondedAndIsComplete) {
         for (int i = 0; i < primariesByRing.size(); i++) {
@@ -59,8 +60,8 @@ public record AcceptorSet(List<List<NodeId>> primariesByRing) {
     }
 
     /**
-     * From how many whole replicas of the present list one must have learned to know all that was
-     * chosen: as many as are in every majority.
+     * The number of complete current primaries from which a new replica must fetch: enough to
+     * intersect every majority.
      */
     public int requiredCatchUpSources() {
         int primaryCount = primariesByRing.getFirst().size();

@@ -3,34 +3,36 @@ package coterie.replication.strong.register;
 /**
  * A CASPaxos ballot number. At most one state is ever proposed in a ballot.
  *
- * <p>The epoch is the most significant part, so a new ring voids all earlier promises. The life is
- * chosen at random each time a node starts, so no two proposers, and no two runs of one proposer,
- * share a ballot.
+ * <p>The epoch is the most significant part, so a new ring supersedes all earlier promises. The run
+ * id is chosen at random each time a node starts, so no two proposers, and no two runs of one
+ * proposer, share a ballot.
  *
  * @param epoch the ring epoch of the proposal
- * @param round a counter that the proposer raises above all that it has seen
- * @param runId the id of the proposer's run; positive except in a ballot that serves as a bound
+ * @param round a counter that the proposer raises above all rounds that it has seen
+ * @param runId the id of the proposer's process run; positive, except in a ballot that only serves
+ *     as a bound
  */
 public record Ballot(long epoch, long round, long runId) implements Comparable<Ballot> {
 
-    /** Below every other: that of a register which nobody has written. */
+    /** The lowest ballot, which an unwritten register has. */
     public static final Ballot NONE = new Ballot(0, 0, 0);
 
     /**
-     * @throws IllegalArgumentException where a part is negative
+     * @throws IllegalArgumentException if a component is negative
      */
     public Ballot {
         if (epoch < 0 || round < 0 || runId < 0) {
-            throw new IllegalArgumentException("ballot " + epoch + "." + round + "." + runId);
+            throw new IllegalArgumentException(
+                    "negative component in ballot " + epoch + "." + round + "." + runId);
         }
     }
 
-    /** Below all ballots of the epoch. */
+    /** Returns a lower bound for all ballots of the epoch. */
     public static Ballot startOf(long epoch) {
         return new Ballot(epoch, 0, 0);
     }
 
-    /** Above all ballots of so many rounds from this one on, and below those of the next one. */
+    /** Returns a bound that is just below all ballots of round {@code round + rounds}. */
     Ballot boundAfterRounds(long rounds) {
         return new Ballot(epoch, round + rounds, 0);
     }

@@ -43,9 +43,10 @@ final class BatchResult {
     }
 
     /**
-     * Deletes the value if it has expired, and returns false if that is unknown. Merely hiding it
-     * would let a node whose time is behind show it again. An intent's condition was checked
-     * against the value, so expiry waits for the intent.
+     * Deletes the value if it has expired. Returns false if that cannot be decided for lack of
+     * cluster time. Merely hiding the value would let a node with a slow clock return it again. A
+     * value with an intent does not expire yet, because the intent's condition was checked against
+     * it.
      */
     private boolean applyExpiry() {
         if (state.expiresAtMillis() == Value.NEVER || state.intent() != null) {
@@ -58,7 +59,8 @@ final class BatchResult {
 
     private RegisterResult evaluate(Proposal proposal) {
         RegisterOperation operation = proposal.operation();
-        // A transaction with a lower token may still commit, so a higher one waits for it.
+        // A transaction with a lower fencing token may still commit, so a request with a higher
+        // token waits for it.
         boolean mustWait =
                 state.intent() != null
                         && !state.withFencingToken(operation.fencingToken()).equals(state);
@@ -105,8 +107,9 @@ final class BatchResult {
     }
 
     /**
-     * Null where the write has surely not taken effect. One that was sent before, and is not among
-     * those that the register remembers, has not only if the register remembers all writes since.
+     * Returns null if the write has certainly not taken effect. If it was sent before and is not
+     * among the recent writes, that is certain only if no write since then has been evicted from
+     * them.
      */
     private @Nullable RegisterResult findEarlierResult(
             RegisterOperation.Write write, @Nullable Ballot firstSentBallot) {
@@ -126,7 +129,8 @@ final class BatchResult {
         if (earlierResult != null) {
             return earlierResult;
         }
-        // The receipts of this round are not shown, since more of its ballot may follow.
+        // Excludes the receipts of this round, because more receipts with the same ballot may
+        // follow.
         Receipts receipts = before.receipts();
         boolean mayBeArchived =
                 state.receipts().archivedUpTo().isAbove(idempotency.receiptsCheckedUpTo());
@@ -163,7 +167,8 @@ final class BatchResult {
     }
 
     /**
-     * An intent that was sent before and is gone again was void, so it does no harm a second time.
+     * If the intent was placed before and has since been removed, it is invalid, so placing it
+     * again is harmless.
      */
     private RegisterResult apply(Proposal proposal, RegisterOperation.PlaceIntent placeIntent) {
         Version attempt = placeIntent.intent().attempt();
@@ -180,32 +185,34 @@ final class BatchResult {
         return new RegisterResult.Written(attempt);
     }
 
-    /** The state that they leave. */
     RegisterState newState() {
         return state;
     }
 
-    /** Whether that has to be voted for. */
+    /** Whether the new state needs a vote. */
     boolean needsVote() {
         return isRewrite || !appliedWrites.isEmpty() || !state.equals(before);
     }
 
-    /** What each is to be told, once that state is chosen. */
+    /** The result of each proposal, valid once the new state is chosen. */
     List<RegisterResult> outcomes() {
         return outcomes;
     }
 
-    /** Those whose writes are in it, and were not in the state before. */
+    /** The proposals whose writes or intents this batch has added to the state. */
     List<Proposal> appliedWrites() {
         return appliedWrites;
     }
 
-    /** Whether they began from an outline, and need the value that it leaves out. */
+    /** Whether the batch started from a state without values, and needs those values. */
     boolean lacksValue() {
         return readNeedsValue || state.lacksValue();
     }
 
-    /** Whether all of it can be told of a state that is chosen, without another one. */
+    /**
+     * Whether the results can be returned without a vote, provided that the initial state is
+     * chosen.
+     */
     boolean changesNothing(List<Proposal> proposals) {
         return !needsVote()
                 && proposals.stream().allMatch(proposal -> proposal.firstSentBallot() == null);

@@ -3,7 +3,6 @@ package coterie.replication.strong.register;
 /** The precondition of a write to a register. */
 public sealed interface Condition {
 
-    /** Whether it holds. */
     boolean isMetBy(RegisterState state);
 
     /** No precondition. */
@@ -30,8 +29,9 @@ public sealed interface Condition {
     record Unchanged(Version version) implements Condition {
 
         /**
-         * The key has any value. A reserved version stands for this, so that a proposer of 0.2.0
-         * can decode the condition, and fails it without writing.
+         * Matches any existing value. It is encoded as a reserved version, so that a node running
+         * release 0.2.0 can still decode it. Such a node reports the condition as failed, and
+         * writes nothing.
          */
         public static final Unchanged ANY =
                 new Unchanged(new Version(0x6b1d_93c4_57e0_a28fL, Long.MIN_VALUE));

@@ -12,15 +12,16 @@ package coterie.replication.strong.register;
 public record FencingToken(String lock, long token) {
 
     /**
-     * @throws IllegalArgumentException where there is no name, or the token is negative
+     * @throws IllegalArgumentException if the lock name is empty, or the token is negative
      */
     public FencingToken {
         if (lock.isEmpty() || token < 0) {
-            throw new IllegalArgumentException("fence '" + lock + "'=" + token);
+            throw new IllegalArgumentException(
+                    "empty lock name or negative fencing token: '" + lock + "'=" + token);
         }
     }
 
-    /** Whether a key that this one has touched lets the other one through. */
+    /** Whether a key that has recorded this token accepts a request with the other token. */
     boolean accepts(FencingToken other) {
         return lock.equals(other.lock) && token <= other.token;
     }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * A transaction's provisional write to a key. It blocks all other writes, and the transaction
  * record decides whether it takes effect.
  *
- * @param id of the transaction
+ * @param id the transaction id
  * @param attempt the attempt that placed the intent, which is also the version of all that
  *     attempt's writes
  * @param newValue the key's new value, or null if the key is only checked

@@ -8,9 +8,9 @@ package coterie.replication.strong.register;
  * @param role its role in that epoch
  * @param sinceEpoch the epoch in which it became a replica, starting empty; older registers count
  *     as absent
- * @param isComplete whether it has learned everything that was chosen before
+ * @param isComplete whether it has fetched everything that was chosen before it became a replica
  * @param promiseFloor the ballot promised for every key without a register
- * @param promiseCeiling an upper bound on all ballots promised here, which a corrupt register and a
+ * @param ceiling an upper bound on all ballots promised here, which a corrupt register and a
  *     restarted replica are assumed to have promised
  */
 public record PartitionState(
@@ -21,31 +21,34 @@ public record PartitionState(
         Ballot promiseFloor,
         Ballot promiseCeiling) {
 
-    /** By how many rounds {@link #promiseCeiling} is raised, so that it is seldom stored. */
+    /** The {@link #ceiling} is raised in large steps, so that it rarely needs to be stored. */
     static final int CEILING_STEP_ROUNDS = 1 << 16;
 
     /** Whether a node is a primary of the partition. */
     public enum ReplicaRole {
-        /** By no ring in force. */
+        /** Not a primary in the current or the next ring. */
         NONE,
-        /** By the ring to which the cluster passes. */
+        /** A primary only in the next ring, during a ring change. */
         INCOMING,
-        /** By the ring that is. */
+        /** A primary in the current ring. */
         CURRENT
     }
 
-    /** Of a node that has never voted: as a member it has no vote to remember, and is whole. */
+    /**
+     * The state of a node that has never voted. A current primary starts complete, because it has
+     * no votes to lose.
+     */
     public static PartitionState initial(long epoch, ReplicaRole role) {
         Ballot start = Ballot.startOf(epoch);
         return new PartitionState(epoch, role, epoch, role == ReplicaRole.CURRENT, start, start);
     }
 
     /**
-     * The same in a later epoch. Whoever comes into a list begins with nothing, and so does one
-     * that has a new disk. Nobody who goes by the epoch holds it to what it promised before.
+     * Returns the state for a later epoch. A node that becomes a primary, or has a new disk, starts
+     * empty. Proposers of the new epoch do not rely on its earlier promises.
      *
-     * @param wasContinuousReplica whether it has been in a list, on this disk, in all epochs since
-     *     its last
+     * @param wasContinuousReplica whether it has been a primary, on this disk, in every epoch since
+     *     this state's
      */
     public PartitionState advanceTo(
             long newEpoch, ReplicaRole newRole, boolean wasContinuousReplica) {
@@ -64,7 +67,6 @@ public record PartitionState(
                 : new PartitionState(newEpoch, newRole, newEpoch, false, start, start);
     }
 
-    /** It has learned all that was chosen before. */
     public PartitionState asComplete() {
         return new PartitionState(epoch, role, sinceEpoch, true, promiseFloor, promiseCeiling);
     }

@@ -14,7 +14,7 @@ public final class Proposal {
     private boolean isCompleted;
 
     /**
-     * @param listener hears once what became of it
+     * @param listener receives the result once
      */
     public Proposal(RegisterOperation operation, Consumer<RegisterResult> listener) {
         this.operation = operation;
@@ -25,7 +25,9 @@ public final class Proposal {
         return operation;
     }
 
-    /** The lowest ballot in which somebody was asked to vote for its effect, or null. */
+    /**
+     * The lowest ballot in which acceptors were asked to vote for this proposal's write, or null.
+     */
     @Nullable Ballot firstSentBallot() {
         return firstSentBallot;
     }
@@ -36,7 +38,9 @@ public final class Proposal {
         }
     }
 
-    /** Nobody waits any longer. */
+    /**
+     * Fails the proposal. Its outcome is unknown if its write has already been sent to acceptors.
+     */
     void abandon() {
         complete(
                 firstSentBallot == null

@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
  */
 public class Proposer {
 
-    /** The most proposals of one round. */
+    /** The maximum number of proposals in one round. */
     static final int MAX_BATCH_SIZE = 64;
 
     /** The proposer's connection to the acceptors. */
     public interface Port {
 
-        /** The epoch by which it goes now. */
+        /** The current ring epoch. */
         long epoch();
 
         /** The cluster time, or {@link Value#NO_TIME}. */
@@ -36,27 +36,30 @@ public class Proposer {
             return Value.NO_TIME;
         }
 
-        /** Who decides on the key in that epoch. */
+        /** The key's acceptors in the current epoch. */
         AcceptorSet acceptors();
 
-        /** A ballot of the present epoch above all that were used or met here. */
+        /**
+         * Returns a ballot of the current epoch that is above all ballots used or observed so far.
+         */
         Ballot nextBallot();
 
-        /** Asks all who decide; their answers go to {@link Proposer#onReply}. */
+        /** Sends the request to all acceptors. Their replies go to {@link Proposer#onReply}. */
         void broadcast(AcceptorRequest request);
 
         /**
-         * A condition failed by a state that was chosen some time ago: looks whether it still is.
+         * Evaluates a proposal by a quorum read. Used if it changes nothing in the cached state,
+         * which may be out of date.
          */
         void tryQuorumRead(Proposal proposal);
 
-        /** Tells what this node's own replica holds, or null where it cannot say. */
+        /** Passes the local replica's state to the listener, or null if it is unavailable. */
         default void readLocalState(Consumer<@Nullable RegisterState> listener) {
             listener.accept(null);
         }
     }
 
-    /** What was chosen last, and a ballot that a majority has promised since. */
+    /** The last chosen state, and a ballot that a majority has promised since. */
     public record ChosenState(Ballot nextBallot, RegisterState state) {}
 
     private enum Phase {
@@ -82,13 +85,13 @@ public class Proposer {
         this.port = port;
     }
 
-    /** Takes a proposal, for this round or the next one. */
+    /** Queues a proposal, and starts a round unless one is in progress. */
     public void propose(Proposal proposal) {
         waiting.add(proposal);
         startNextRound();
     }
 
-    /** Takes one that has to see what is chosen now, whatever was chosen here last. */
+    /** Queues a proposal that must see the currently chosen state rather than the cached one. */
     public void proposeWithFreshState(Proposal proposal) {
         waiting.add(proposal);
         if (phase == Phase.IDLE) {
@@ -113,9 +116,7 @@ public class Proposer {
         }
     }
 
-    /**
-     * The next ones, but for those that were given up: their clients know that nothing was done.
-     */
+    /** Skips abandoned proposals, because their clients were told that nothing was done. */
     private List<Proposal> takeBatch() {
         List<Proposal> proposals = new ArrayList<>();
         while (!waiting.isEmpty() && proposals.size() < maxBatchSize()) {
@@ -127,7 +128,7 @@ public class Proposer {
         return proposals;
     }
 
-    /** What a majority had promised before the ring changed is void. */
+    /** A ring change invalidates all earlier promises. */
     boolean isInCurrentEpoch(ChosenState lastChosen) {
         return lastChosen.nextBallot().epoch() == port.epoch();
     }
@@ -144,7 +145,7 @@ public class Proposer {
         port.broadcast(new AcceptorRequest.Prepare(ballot));
     }
 
-    /** A replica has answered a request of this proposer's, perhaps of an earlier round. */
+    /** Handles an acceptor's reply. Replies to earlier rounds are ignored. */
     public void onReply(NodeId from, AcceptorRequest request, AcceptorReply reply) {
         if (!isAwaitingReplies(request)) {
             return;
@@ -188,7 +189,8 @@ public class Proposer {
     }
 
     /**
-     * States of one ballot are equal, unless nobody has written: each replica has its own floor.
+     * States with the same ballot are equal, except for an unwritten key, for which each replica
+     * reports its own {@link PartitionState#promiseFloor}.
      */
     private static RegisterState withHigherEvictionBound(
             RegisterState first, RegisterState second) {
@@ -197,7 +199,7 @@ public class Proposer {
                 : second;
     }
 
-    /** Whether a majority has voted in the ballot, which is the latest of all that were met. */
+    /** Whether a majority has voted in the ballot, which is the highest in the promises. */
     boolean isChosen(Ballot latest) {
         return port.acceptors()
                 .isQuorum(node -> {
@@ -206,7 +208,10 @@ public class Proposer {
                 });
     }
 
-    /** The state was just seen to be chosen: where nothing is to be changed, that is the answer. */
+    /**
+     * Phase 1 has just shown that the state is chosen, so a batch that changes nothing needs no
+     * phase 2.
+     */
     void applyToChosenState(RegisterState state) {
         BatchResult result = BatchResult.of(batch, state, ballot, port::clusterMillis);
         if (!canSkipVote(result, batch)) {
@@ -223,7 +228,7 @@ public class Proposer {
         return result.changesNothing(proposals);
     }
 
-    /** The state was chosen by an earlier round, and others may have changed it since. */
+    /** The state was chosen by an earlier round, and other proposers may have changed it since. */
     void applyToCachedState(RegisterState state) {
         BatchResult result = BatchResult.of(batch, state, ballot, port::clusterMillis);
         if (canSkipVote(result, batch)) {
@@ -237,7 +242,10 @@ public class Proposer {
         }
     }
 
-    /** Takes the values that an outline leaves out from the own replica, which spares a sync. */
+    /**
+     * Reads the values that the cached state omits from the local replica, which avoids phase 1 and
+     * its possible sync.
+     */
     private void loadLocalValues(RegisterState cachedState) {
         Ballot promised = ballot;
         phase = Phase.LOADING_VALUES;
@@ -309,7 +317,7 @@ public class Proposer {
         return phase != Phase.IDLE;
     }
 
-    /** Whether answers to this request may still bring the round to its end. */
+    /** Whether the request belongs to the phase in progress. */
     public boolean isAwaitingReplies(AcceptorRequest request) {
         return switch (request) {
             case AcceptorRequest.Prepare(Ballot requestBallot) ->
@@ -324,7 +332,7 @@ public class Proposer {
         };
     }
 
-    /** The round has come to nothing, for want of answers or since others had promised more. */
+    /** Restarts the round with a higher ballot, after too few replies or a rejection. */
     public void restartRound() {
         if (isBusy()) {
             prepare();
@@ -332,8 +340,7 @@ public class Proposer {
     }
 
     /**
-     * Nobody waits for the proposal any longer. If nobody was asked to vote for it yet, nobody will
-     * be.
+     * Abandons the proposal. If its write has not been sent to the acceptors yet, it never will be.
      */
     public void withdraw(Proposal proposal) {
         proposal.abandon();
@@ -350,12 +357,12 @@ public class Proposer {
     }
 
     /**
-     * Hands over what lets the next round skip phase 1, or null. It omits the value, which the next
-     * write replaces. This proposer forgets the ballot, because it may be used only once.
+     * Returns the ballot and state that let the next round skip phase 1, or null. The state omits
+     * the value, which the next write replaces. This proposer discards the ballot, because it may
+     * be used only once.
      *
-     * <p>Nothing is kept of a state that may be purged. A purge voids the ballot, and also erases
-     * the evidence that a write in that ballot had no effect, so the write's outcome would be
-     * unknown.
+     * <p>Returns null for a purgeable state. A purge invalidates the ballot, and also erases the
+     * proof that a write in that ballot had no effect, so the write's outcome would be unknown.
      */
     public @Nullable ChosenState suspend() {
         ChosenState lastChosen = chosen;
@@ -365,7 +372,7 @@ public class Proposer {
                 : new ChosenState(lastChosen.nextBallot(), lastChosen.state().withoutValues());
     }
 
-    /** Goes on from what {@link #suspend} gave away, before the first proposal. */
+    /** Continues from the result of {@link #suspend}. Call it before the first proposal. */
     public void resume(ChosenState lastChosen) {
         chosen = lastChosen;
     }

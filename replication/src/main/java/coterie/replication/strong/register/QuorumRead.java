@@ -17,12 +17,12 @@ public class QuorumRead {
 
     /** The state of the read. */
     public enum Progress {
-        /** More answers may tell. */
+        /** More replies are needed. */
         PENDING,
-        /** The proposal is answered. */
+        /** The proposal has received its result. */
         COMPLETED,
         /**
-         * Nobody can tell what is chosen, or something is to be changed: a round has to settle it.
+         * The replies do not show which state is chosen, or the proposal would change the register.
          */
         NEEDS_ROUND
     }
@@ -42,7 +42,6 @@ public class QuorumRead {
         return proposal;
     }
 
-    /** Takes a replica's answer. */
     public Progress onReply(NodeId from, AcceptorReply.CurrentState reply) {
         replies.put(from, reply);
         if (reply.voted() && isChosen(reply.ballot())) {

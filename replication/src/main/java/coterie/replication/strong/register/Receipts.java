@@ -10,25 +10,23 @@ import org.jspecify.annotations.Nullable;
  * <p>A receipt is chosen atomically with its write. Every vote carries all receipts, so they move
  * to an archive once there are a few.
  *
- * @param entries oldest first
+ * @param entries the receipts still in the register, oldest first
  * @param archivedUpTo the receipts up to this ballot have moved to the archive
  */
 public record Receipts(List<Receipt> entries, Ballot archivedUpTo) {
 
-    /** Of a register that no such write has touched. */
     public static final Receipts NONE = new Receipts(List.of(), Ballot.NONE);
 
-    /** So many are worth archiving. */
     static final int ARCHIVE_THRESHOLD = 8;
 
-    /** With so many, a round adds none until some are archived. */
+    /** Once a register has this many receipts, later rounds add none until some are archived. */
     static final int CAPACITY = 128;
 
     /**
      * The result of one write.
      *
-     * @param ballot of the round that produced it
-     * @param isWritten false where the condition failed
+     * @param ballot the ballot of the round that produced it
+     * @param isWritten false if the condition failed
      * @param version the version in the response, or null
      */
     public record Receipt(
@@ -38,7 +36,9 @@ public record Receipts(List<Receipt> entries, Ballot archivedUpTo) {
         entries = List.copyOf(entries);
     }
 
-    /** What a write of this id is to be told, or null where no receipt of it is kept. */
+    /**
+     * The result to return for a write with this id, or null if the register has no receipt for it.
+     */
     public @Nullable RegisterResult resultOf(RequestId id) {
         for (Receipt receipt : entries) {
             if (receipt.id().equals(id)) {
@@ -53,17 +53,16 @@ public record Receipts(List<Receipt> entries, Ballot archivedUpTo) {
         return null;
     }
 
-    /** The ballot of the newest one, kept or archived. */
+    /** The ballot of the newest receipt, whether or not it is archived. */
     public Ballot latestBallot() {
         return entries.isEmpty() ? archivedUpTo : entries.getLast().ballot();
     }
 
-    /** Whether they should be archived. */
     public boolean shouldArchive() {
         return entries.size() >= ARCHIVE_THRESHOLD;
     }
 
-    /** Whether they must be archived before there is another. */
+    /** Whether receipts must be archived before another can be added. */
     public boolean isFull() {
         return entries.size() >= CAPACITY;
     }
@@ -74,7 +73,9 @@ public record Receipts(List<Receipt> entries, Ballot archivedUpTo) {
         return new Receipts(extended, archivedUpTo);
     }
 
-    /** Without those up to the ballot, which the archive has. */
+    /**
+     * Returns a copy without the receipts up to the ballot, which must already be in the archive.
+     */
     public Receipts withArchivedUpTo(Ballot ballot) {
         return new Receipts(
                 entries.stream().filter(receipt -> receipt.ballot().isAbove(ballot)).toList(),

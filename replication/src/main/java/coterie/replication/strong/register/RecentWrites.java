@@ -7,12 +7,14 @@ import java.util.List;
  * A register's recent writes. A proposer that received no votes uses them to find out whether its
  * write took effect.
  *
- * @param ranges oldest first
+ * @param ranges the versions of the writes, oldest first
  * @param evictedUpTo the highest ballot of a write that has been evicted
  */
 public record RecentWrites(List<VersionRange> ranges, Ballot evictedUpTo) {
 
-    /** So many runs are remembered, and all of the last round. */
+    /**
+     * Older ranges are evicted beyond this limit, but those of the latest round are always kept.
+     */
     static final int MAX_RANGES = 4;
 
     /** Consecutively numbered writes of one proposer in one ballot. */
@@ -35,7 +37,6 @@ public record RecentWrites(List<VersionRange> ranges, Ballot evictedUpTo) {
         ranges = List.copyOf(ranges);
     }
 
-    /** Of no write. */
     static RecentWrites empty(Ballot evictedUpTo) {
         return new RecentWrites(List.of(), evictedUpTo);
     }
@@ -49,7 +50,7 @@ public record RecentWrites(List<VersionRange> ranges, Ballot evictedUpTo) {
         return false;
     }
 
-    /** The same with one more write. */
+    /** Returns a copy that includes the write. */
     RecentWrites plus(Version version, Ballot ballot) {
         List<VersionRange> newRanges = new ArrayList<>(ranges);
         if (!newRanges.isEmpty() && newRanges.getLast().isFollowedBy(version, ballot)) {

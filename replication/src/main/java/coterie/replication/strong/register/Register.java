@@ -3,11 +3,11 @@ package coterie.replication.strong.register;
 /**
  * An acceptor's stored state for one strong key.
  *
- * @param sinceEpoch the partition's {@code sinceEpoch} epoch when the register was stored
- * @param promised the acceptor ignores lower ballots
- * @param ballot of the state
+ * @param sinceEpoch the value of {@link PartitionState#sinceEpoch} when the register was stored
+ * @param promised the acceptor rejects ballots below this one
+ * @param ballot the ballot in which the state was proposed
  * @param voted whether the acceptor voted for the state in that ballot, rather than only copied it
- * @param voteIntegrity whether the acceptor may have lost earlier votes
+ * @param completeness whether the acceptor may have lost earlier votes
  */
 public record Register(
         long sinceEpoch,
@@ -17,13 +17,13 @@ public record Register(
         VoteIntegrity voteIntegrity,
         RegisterState state) {
 
-    /** What a replica knows of its own earlier votes for a key. */
+    /** Whether a replica still has its latest vote for a key. */
     public enum VoteIntegrity {
-        /** It knows the last one. */
+        /** The replica has its latest vote. */
         COMPLETE,
-        /** It was stored while the replica had yet to learn what was chosen in the partition. */
+        /** The register was stored while the replica was still catching up on the partition. */
         PARTIAL,
-        /** What stood here could not be read any more, and nothing was voted for since. */
+        /** The stored register was unreadable, and the replica has not voted since. */
         CORRUPT
     }
 }

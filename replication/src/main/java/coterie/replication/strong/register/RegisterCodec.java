@@ -14,21 +14,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes registers, in cells and in messages.
+ * Encodes and decodes registers, for storage and for messages.
  *
- * <pre>
- * ballot     varint epoch, varint round, u64 life
- * state      u8 flags: 1 it has a version, 2 its value is left out, 4 it has receipts, 8 an intent;
- *            the version as u64 life, varint number; the value; the fence; the memory as a ballot,
- *            varint runs, and each as a ballot, u64 life, varint first and last; the receipts; the
- *            intent
- * intent     the id as a text; the try as a version; u8 1 if a value or a tombstone follows
- * receipts   a ballot, varint count, and each as u8 flags: 1 it has a version, 2 written; the id as
- *            three u64; a ballot; the version
- * fence      the lock as a text, which is empty where there is none; varint token after one
- * register   u8 flags: 1 voted, 2 partial, 4 damaged; varint since; promised; ballot; the state
- * partition  u8 flags: 1 whole, 2 coming, 4 a member; varint epoch; varint since; floor; high
- * </pre>
+ * <ul>
+ *   <li>Ballot: varint epoch, varint round, u64 run id.
+ *   <li>Version: u64 run id, varint number.
+ *   <li>State: u8 flags (1 has a version, 2 value omitted, 4 has receipts, 8 has an intent),
+ *       version, value, fencing token, recent writes, receipts, intent.
+ *   <li>Recent writes: ballot, varint count, and for each range: ballot, u64 run id, varint first,
+ *       varint last.
+ *   <li>Intent: id as text, attempt as a version, u8 that is 1 if a value or tombstone follows.
+ *   <li>Receipts: ballot, varint count, and for each receipt: u8 flags (1 has a version, 2
+ *       written), id as three u64, ballot, version.
+ *   <li>Fencing token: lock name as text, varint token. An absent token is just an empty name.
+ *   <li>Register: u8 flags (1 voted, 2 partial, 4 corrupt), varint {@code sinceEpoch}, promised
+ *       ballot, ballot, state.
+ *   <li>Partition: u8 flags (1 complete, 2 incoming, 4 current), varint epoch, varint {@code
+ *       sinceEpoch}, floor, ceiling.
+ * </ul>
  *
  * <p>Trailing bytes belong to a newer version, and are ignored.
  */
@@ -50,36 +53,32 @@ public final class RegisterCodec {
 
     private RegisterCodec() {}
 
-    /** Writes a ballot. */
     public static void encode(Output out, Ballot ballot) {
         out.varint(ballot.epoch());
         out.varint(ballot.round());
         out.u64(ballot.runId());
     }
 
-    /** Reads one. */
     public static Ballot decodeBallot(Input in) throws MalformedException {
         long epoch = in.varint();
         long round = in.varint();
         long runId = in.u64();
         if (epoch < 0 || round < 0 || runId < 0) {
-            throw new MalformedException("a ballot of " + epoch + ", " + round + ", " + runId);
+            throw new MalformedException(
+                    "negative component in ballot: " + epoch + ", " + round + ", " + runId);
         }
         return new Ballot(epoch, round, runId);
     }
 
-    /** Writes what names a write. */
     public static void encode(Output out, Version version) {
         out.u64(version.runId());
         out.varint(version.number());
     }
 
-    /** Reads it. */
     public static Version decodeVersion(Input in) throws MalformedException {
         return new Version(in.u64(), in.varint());
     }
 
-    /** Writes a lock's token, or that there is none. */
     public static void encode(Output out, @Nullable FencingToken fencingToken) {
         out.text(fencingToken == null ? "" : fencingToken.lock());
         if (fencingToken != null) {
@@ -87,7 +86,6 @@ public final class RegisterCodec {
         }
     }
 
-    /** Reads it. */
     public static @Nullable FencingToken decodeFencingToken(Input in) throws MalformedException {
         String lock = in.text();
         if (lock.isEmpty()) {
@@ -95,12 +93,12 @@ public final class RegisterCodec {
         }
         long token = in.varint();
         if (token < 0) {
-            throw new MalformedException("the token " + token + " of '" + lock + "'");
+            throw new MalformedException(
+                    "negative fencing token " + token + " for lock '" + lock + "'");
         }
         return new FencingToken(lock, token);
     }
 
-    /** Writes a state. */
     public static void encode(Output out, RegisterState state) {
         Version version = state.version();
         Intent intent = state.intent();
@@ -136,7 +134,6 @@ public final class RegisterCodec {
         }
     }
 
-    /** Writes an intent. */
     public static void encode(Output out, Intent intent) {
         Value newValue = intent.newValue();
         out.text(intent.id());
@@ -147,7 +144,6 @@ public final class RegisterCodec {
         }
     }
 
-    /** Reads it. */
     public static Intent decodeIntent(Input in) throws MalformedException {
         return new Intent(
                 in.text(), decodeVersion(in), in.u8() == 0 ? null : VersionCodec.decodeValue(in));
@@ -182,7 +178,6 @@ public final class RegisterCodec {
         return new Receipts(entries, archivedUpTo);
     }
 
-    /** Reads one. */
     public static RegisterState decodeState(Input in) throws MalformedException {
         int flags = in.u8();
         Version version = (flags & HAS_VERSION) != 0 ? decodeVersion(in) : null;
@@ -211,7 +206,6 @@ public final class RegisterCodec {
                 intent);
     }
 
-    /** Writes a register. */
     public static void encode(Output out, Register register) {
         int voteIntegrity =
                 switch (register.voteIntegrity()) {
@@ -226,7 +220,6 @@ public final class RegisterCodec {
         encode(out, register.state());
     }
 
-    /** Reads it. */
     public static Register decodeRegister(Input in) throws MalformedException {
         int flags = in.u8();
         VoteIntegrity voteIntegrity =
@@ -243,7 +236,6 @@ public final class RegisterCodec {
                 decodeState(in));
     }
 
-    /** Writes what a replica knows of a partition. */
     public static void encode(Output out, PartitionState partition) {
         int role =
                 switch (partition.role()) {
@@ -258,7 +250,6 @@ public final class RegisterCodec {
         encode(out, partition.promiseCeiling());
     }
 
-    /** Reads it. */
     public static PartitionState decodePartition(Input in) throws MalformedException {
         int flags = in.u8();
         ReplicaRole role =

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** An operation that a proposer applies to a strong key's register. */
 public sealed interface RegisterOperation {
 
-    /** The lock's token with which it comes, or null. */
+    /** The request's fencing token, or null. */
     @Nullable FencingToken fencingToken();
 
     /** Reads the register. */
@@ -18,7 +18,7 @@ public sealed interface RegisterOperation {
      *
      * @param version the id of this write
      * @param value the new content, or a tombstone to delete the key
-     * @param idempotency null where the client gave no request id
+     * @param idempotency null if the client gave no request id
      */
     record Write(
             Version version,
@@ -28,7 +28,7 @@ public sealed interface RegisterOperation {
             @Nullable Idempotency idempotency)
             implements RegisterOperation {
 
-        /** One without a request id. */
+        /** Creates a write without a request id. */
         public Write(
                 Version version,
                 Condition condition,
@@ -39,9 +39,9 @@ public sealed interface RegisterOperation {
     }
 
     /**
-     * Lets a write take effect only where there is no receipt of it.
+     * Lets a write take effect only if its request id has no receipt yet.
      *
-     * @param receiptsCheckedUpTo it is known that no receipt up to this ballot has the id
+     * @param checkedUpTo the caller has verified that no receipt up to this ballot has the id
      */
     record Idempotency(RequestId id, Ballot receiptsCheckedUpTo) {}
 

@@ -6,26 +6,26 @@ import org.jspecify.annotations.Nullable;
 public sealed interface RegisterResult {
 
     /**
-     * What the register held at one moment between the request and this. A write that an intent
-     * keeps out gets the outline, and has changed nothing.
+     * The register's state at some moment during the request. A write that is blocked by an intent
+     * also gets this result, without the values, and has changed nothing.
      */
     record Found(RegisterState state) implements RegisterResult {}
 
     /**
      * The write has taken effect.
      *
-     * @param version null where there was nothing to delete
+     * @param version null if there was nothing to delete
      */
     record Written(@Nullable Version version) implements RegisterResult {}
 
     /**
-     * The condition did not hold at one moment between the request and this.
+     * The condition was false at some moment during the request.
      *
-     * @param currentVersion the version of the value that was there, or null
+     * @param currentVersion the version of the value at that moment, or null if there was no value
      */
     record ConditionFailed(@Nullable Version currentVersion) implements RegisterResult {}
 
-    /** Another write has had this request id; nothing was changed. */
+    /** A different write has used this request id. Nothing was changed. */
     enum IdInUse implements RegisterResult {
         ID_IN_USE
     }
@@ -34,18 +34,16 @@ public sealed interface RegisterResult {
      * Nothing was changed, because the write's receipt may be in the archive, or because receipts
      * must be archived first.
      *
-     * @param receipts all receipts up to their latest ballot
+     * @param receipts the register's receipts, with none missing up to their latest ballot
      */
     record CheckArchive(Receipts receipts) implements RegisterResult {}
 
     /**
-     * A higher fencing token, or one of another lock, guards the key. Nothing was changed.
-     *
-     * @param recordedToken the token that the key has seen
+     * The key has recorded a higher fencing token, or a token of another lock. Nothing was changed.
      */
     record Fenced(FencingToken recordedToken) implements RegisterResult {}
 
-    /** The write has taken effect, or may still do so, or never will. */
+    /** The outcome is unknown: the write may have taken effect, or may do so later. */
     enum Unknown implements RegisterResult {
         UNKNOWN
     }

@@ -7,13 +7,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The replicated state of a strong key's register.
  *
- * @param version of the last write, or null if there was none
- * @param content null where the key was deleted, or never written
+ * @param version the version of the last write, or null if there was none
+ * @param content null if the key was deleted, or never written
  * @param fencingToken the highest fencing token that the key has seen, or null; the key stays bound
  *     to that lock permanently
- * @param recentWrites the recent writes
  * @param receipts the results of the recent writes that had a request id
- * @param intent of the transaction that holds the key, or null
+ * @param intent the intent of the transaction that holds the key, or null
  */
 public record RegisterState(
         @Nullable Version version,
@@ -23,13 +22,16 @@ public record RegisterState(
         Receipts receipts,
         @Nullable Intent intent) {
 
-    /** The type of a value that is collected like a tombstone; no client can send it. */
+    /** The content type of a value that is purged like a tombstone. No client can send it. */
     public static final String PURGEABLE_CONTENT_TYPE = "\0expiring";
 
-    /** Stands for the value in an outline; no header can carry its type, so no client stores it. */
+    /**
+     * The placeholder that {@link #withoutValues} uses. Its content type is invalid in an HTTP
+     * header, so no client can store it.
+     */
     static final Content OMITTED_VALUE = new Content("\0", new byte[0]);
 
-    /** One without receipts or an intent. */
+    /** Creates a state without receipts or an intent. */
     public RegisterState(
             @Nullable Version version,
             @Nullable Content content,
@@ -39,20 +41,23 @@ public record RegisterState(
     }
 
     /**
-     * That of a key which nobody has written, as far as anybody remembers.
+     * The state of a key that was never written, or has been purged.
      *
-     * @param evictedUpTo up to which ballot there may have been writes
+     * @param evictedUpTo the highest ballot in which the key may have been written
      */
     static RegisterState absent(Ballot evictedUpTo) {
         return new RegisterState(null, null, null, RecentWrites.empty(evictedUpTo));
     }
 
-    /** Whether a reader finds something. */
+    /** Whether the key has a value. */
     public boolean isPresent() {
         return content != null;
     }
 
-    /** Whether nothing is lost with it, once all have voted for it: a token is to be kept. */
+    /**
+     * Whether the state may be purged once all replicas have voted for it. A fencing token must be
+     * kept permanently.
+     */
     public boolean isPurgeable() {
         return (content == null || content.contentType().equals(PURGEABLE_CONTENT_TYPE))
                 && fencingToken == null
@@ -60,8 +65,8 @@ public record RegisterState(
     }
 
     /**
-     * What keeps out a request that comes with this, or null where it is let through. To be fenced
-     * is each client's own choice: a request without a token is let through as ever.
+     * Returns the recorded token if it blocks the request's token, and otherwise null. Fencing is
+     * optional, so a request without a token is never blocked.
      */
     @Nullable FencingToken conflictingToken(@Nullable FencingToken requestToken) {
         return fencingToken == null || requestToken == null || fencingToken.accepts(requestToken)
@@ -69,7 +74,10 @@ public record RegisterState(
                 : fencingToken;
     }
 
-    /** The same, or with a higher token. What is there keeps its version. */
+    /**
+     * Records the request's token if it is the first, or a higher token of the same lock. The
+     * version does not change.
+     */
     RegisterState withFencingToken(@Nullable FencingToken requestToken) {
         boolean isNew =
                 requestToken != null
@@ -96,7 +104,10 @@ public record RegisterState(
         return content == null ? Value.NEVER : content.expiresAtMillis();
     }
 
-    /** The state after its value has expired. Snapshots compare versions, so it has a new one. */
+    /**
+     * Returns the state after the value has expired. It gets a new version, because snapshot reads
+     * detect changes by version.
+     */
     RegisterState afterExpiry() {
         return new RegisterState(
                 version == null ? null : version.afterExpiry(),
@@ -111,7 +122,7 @@ public record RegisterState(
         return new RegisterState(version, content, fencingToken, recentWrites, newReceipts, intent);
     }
 
-    /** Whether it has the intent of this try. */
+    /** Whether the register has the intent of this transaction attempt. */
     public boolean isHeldBy(Version attempt) {
         return intent != null && intent.attempt().equals(attempt);
     }
@@ -120,7 +131,10 @@ public record RegisterState(
         return new RegisterState(version, content, fencingToken, recentWrites, receipts, newIntent);
     }
 
-    /** The same without an intent, whose value it has if that is committed. */
+    /**
+     * Returns a copy without the intent. If the transaction committed, the intent's write is
+     * applied.
+     */
     public RegisterState withIntentResolved(boolean isCommitted) {
         if (intent == null || intent.newValue() == null || !isCommitted) {
             return new RegisterState(version, content, fencingToken, recentWrites, receipts, null);
@@ -130,14 +144,17 @@ public record RegisterState(
                 intent.attempt(), newValue, fencingToken, recentWrites, receipts, null);
     }
 
-    /** The bytes of its value and of its intent's. */
+    /** The combined size of the value and the intent's value. */
     public int valueBytes() {
         Value newValue = intent == null ? null : intent.newValue();
         return (content == null ? 0 : content.sizeBytes())
                 + (newValue == null ? 0 : newValue.sizeBytes());
     }
 
-    /** All of it but the values, which is enough to judge a write or to confirm a read. */
+    /**
+     * Returns a copy with placeholders for the values, which is enough to evaluate a write or to
+     * confirm a read.
+     */
     RegisterState withoutValues() {
         return new RegisterState(
                 version,

@@ -9,9 +9,9 @@ import java.security.NoSuchAlgorithmException;
 /**
  * The idempotency key that identifies a write when a client resends it.
  *
- * @param idHashHigh the first half of a hash of the key and the client's id
+ * @param idHashHigh the first half of a hash of the key and the client's request id
  * @param idHashLow the second half
- * @param contentHash of the write's content, to detect a different write with the same id
+ * @param contentHash a hash of the write's content, to detect a different write with the same id
  */
 public record RequestId(long idHashHigh, long idHashLow, long contentHash) {
 
@@ -26,7 +26,7 @@ public record RequestId(long idHashHigh, long idHashLow, long contentHash) {
             sha.update((line + "\n").getBytes(UTF_8));
             return ByteBuffer.wrap(sha.digest(bytes));
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JVM has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available", e);
         }
     }
 }

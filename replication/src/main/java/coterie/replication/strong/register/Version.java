@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The unique id of a write to a strong key. No other write to any key reuses it, even after the key
  * is deleted and purged.
  *
- * @param runId the id of the proposing node's run
+ * @param runId the random id of the proposer's process run
  * @param number the write's sequence number in that run
  */
 public record Version(long runId, long number) {
@@ -16,7 +16,7 @@ public record Version(long runId, long number) {
     private static final Pattern TEXT_PATTERN =
             Pattern.compile("([0-9a-f]{1,16})-([0-9a-f]{1,16})");
 
-    /** The one that {@link #toString} shows so, or null if none does. */
+    /** Parses the exact format of {@link #toString}. Returns null for any other text. */
     public static @Nullable Version parse(String text) {
         Matcher matcher = TEXT_PATTERN.matcher(text);
         if (!matcher.matches()) {
@@ -30,13 +30,14 @@ public record Version(long runId, long number) {
     }
 
     /**
-     * The version of the delete by which this write's value expires. No write has such a number.
+     * The version that the key gets when this write's value expires. Its number is negative, so no
+     * real write has it.
      */
     Version afterExpiry() {
         return new Version(runId, number | Long.MIN_VALUE);
     }
 
-    /** In the digits 0 to 9 and a to f, and a hyphen. */
+    /** Two lowercase hexadecimal numbers, joined by a hyphen. */
     @Override
     public String toString() {
         return Long.toHexString(runId) + "-" + Long.toHexString(number);

@@ -9,11 +9,11 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The promises that a replica keeps only in memory, which spares phase 1 its sync.
+ * The promises that a replica keeps only in memory, so that Paxos phase 1 needs no disk sync.
  *
- * <p>Such a promise never exceeds the partition's stored {@link PartitionState#promiseCeiling}. A
- * restarted replica refuses all ballots up to that bound, and so keeps every promise that it has
- * forgotten. Refusing more than was promised is always safe.
+ * <p>Such a promise never exceeds the partition's stored {@link PartitionState#ceiling}. A
+ * restarted replica rejects all ballots up to that bound, and so honours every promise that it has
+ * lost. Rejecting more than was promised is always safe.
  */
 public final class VolatilePromises {
 
@@ -21,7 +21,6 @@ public final class VolatilePromises {
     private final SequencedMap<Key, Ballot> promised = new LinkedHashMap<>();
     private Ballot epochStart = Ballot.NONE;
 
-    /** Whether a stored state lets the ballot be promised in memory. */
     public static boolean canPromiseInMemory(Ballot ballot, PartitionState stored) {
         return stored.isComplete() && !ballot.isAbove(stored.promiseCeiling());
     }
@@ -30,12 +29,15 @@ public final class VolatilePromises {
         return ceilingAtStart.containsKey(partition);
     }
 
-    /** Takes the stored bound, before the partition's first request since the start. */
+    /**
+     * Records the stored ceiling. Must be called before the partition's first promise or vote after
+     * start-up.
+     */
     public void recordStartupCeiling(PartitionId partition, Ballot ceiling) {
         ceilingAtStart.putIfAbsent(partition, ceiling);
     }
 
-    /** A new epoch voids all earlier ballots, so their promises are no longer needed. */
+    /** A new epoch invalidates all earlier ballots, so their promises are no longer needed. */
     public void advanceToEpoch(long epoch) {
         if (epoch > epochStart.epoch()) {
             epochStart = Ballot.startOf(epoch);
@@ -43,7 +45,10 @@ public final class VolatilePromises {
         }
     }
 
-    /** The refusal of a request that would break a promise, or null if the acceptor decides. */
+    /**
+     * Returns a rejection if the request would break a promise, or null if the acceptor should
+     * handle it.
+     */
     public AcceptorReply.@Nullable Refused rejectionOf(
             PartitionId partition, Key key, AcceptorRequest request) {
         Ballot bound =
@@ -58,12 +63,15 @@ public final class VolatilePromises {
         return isRejected ? new AcceptorReply.Refused(bound) : null;
     }
 
-    /** Promises a ballot that was not refused. */
+    /** Promises a ballot that has passed {@link #rejectionOf}. */
     public void add(Key key, Ballot ballot) {
         promised.put(key, ballot);
     }
 
-    /** The acceptor has durably answered, so it has stored a promise of at least that ballot. */
+    /**
+     * Drops the key's in-memory promise if the request, which the acceptor has durably handled, had
+     * at least that ballot.
+     */
     public void onStored(Key key, AcceptorRequest request) {
         Ballot ballot =
                 switch (request) {
@@ -81,7 +89,8 @@ public final class VolatilePromises {
     }
 
     /**
-     * Returns the oldest promise, and makes it the newest. It stays until it is {@link #onStored}.
+     * Returns the oldest promise, and makes it the newest. It stays until {@link #onStored} drops
+     * it.
      */
     public Map.Entry<Key, Ballot> requeueOldest() {
         Map.Entry<Key, Ballot> oldest = promised.pollFirstEntry();

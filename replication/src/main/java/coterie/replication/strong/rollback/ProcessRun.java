@@ -1,25 +1,30 @@
 package coterie.replication.strong.rollback;
 
 /**
- * One run of a node's process (a <em>life</em>), and how far it has progressed.
+ * One run of a node's process, from start to stop, and how far it has progressed.
  *
- * @param id random, so that no two lives share one
- * @param checkpoint a counter within the life, which also covers changes of the cluster metadata
- * @param position the sum of the shards' durable commit numbers
- * @param runOrder greater than that of every earlier life that the node knew of, or 0 if unknown
+ * @param id random, so that no two runs share it
+ * @param checkpoint a counter within the run, incremented periodically during writes and at each
+ *     change of the cluster metadata
+ * @param position the storage position: the sum of the shards' durable commit numbers
+ * @param runOrder a sequence number that exceeds those of all earlier runs known to the node, or 0
+ *     if unknown
  */
 public record ProcessRun(long id, long checkpoint, long position, long runOrder) {
 
-    /** Of a node of which nothing is remembered. */
+    /** The placeholder for a node with no recorded run. */
     public static final ProcessRun NONE = new ProcessRun(0, 0, 0, 0);
 
-    /** The stored position of a node's current life. The next start finds the real one. */
+    /**
+     * Stored as the position of the current run. The next start replaces it with the position
+     * recovered from storage.
+     */
     static final long RUNNING_POSITION = -1;
 
-    /** The stored position of an own life that cannot be checked by its position. */
+    /** Stored for a local run whose position is unknown. It passes every position check. */
     static final long UNKNOWN_POSITION = Long.MAX_VALUE;
 
-    /** The same life, as far as either has seen it. */
+    /** Combines two observations of the same run, keeping the furthest progress. */
     ProcessRun merged(ProcessRun other) {
         return new ProcessRun(
                 id,

@@ -22,36 +22,46 @@ import java.util.function.Supplier;
  * other members so that they can do the same.
  *
  * <p>A restored directory would reuse dots and break its Paxos promises. So each run of a node
- * ({@link ProcessRun}) has a random name, and the node reports that name and its storage position
- * to other members before it acknowledges a write. A starting node queries all members. If one
- * remembers more than the directory contains, the node counts as having lost its disk. (Matetic et
- * al., "ROTE", USENIX Security 2017, protect enclaves in the same way.)
+ * ({@link ProcessRun}) has a random id, and the node reports that id and its storage position to
+ * other members, its witnesses, before it acknowledges a write. A starting node queries all
+ * members. If one has recorded more progress than the directory contains, the node counts as having
+ * lost its disk. (Matetic et al., "ROTE", USENIX Security 2017, protect enclaves in the same way.)
  *
- * <p>Any one member may be the only witness. A directory whose files were copied therefore waits
- * for all of them. Any other directory waits only for a few seconds, so that a node can restart
- * while another is dead.
+ * <p>Any one member may be the only witness. If the directory's files were copied, the node
+ * therefore waits for all members. Otherwise it waits only a few seconds, so that it can restart
+ * while another node is down.
  *
- * <p>A member learns of the new life only after its response has been acted on, so that a crash in
- * between loses no evidence. Incarnations are kept only after every member has stored this life.
+ * <p>A member learns of the new run only after its reply has been processed, so that a crash in
+ * between cannot hide a rollback. The shards keep their incarnations only after every member has
+ * stored this run.
  */
 public final class RollbackGuard implements RollbackWitnesses {
 
-    /** How long this node's replies do not count while a member has yet to respond. */
+    /**
+     * How long the start-up check waits for members to respond. Meanwhile this node's replies do
+     * not count towards quorums.
+     */
     static final long TIMEOUT_NANOS = 5_000_000_000L;
 
-    /** The same if the only members that have not responded are disconnected. */
+    /** The shorter timeout that applies if all members that have not responded are disconnected. */
     static final long DISCONNECTED_TIMEOUT_NANOS = 1_000_000_000L;
 
-    /** The first pause before a silent member is asked again. */
+    /** The pauses between requests to a member that has not stored this run yet. */
     static final Backoff RETRY_BACKOFF = new Backoff(500_000_000L, 60_000_000_000L);
 
-    /** How often a mark is made while the node writes. It also covers background writes. */
+    /**
+     * The interval between checkpoints while the node writes. Checkpoints also cover background
+     * writes.
+     */
     static final long CHECKPOINT_INTERVAL_NANOS = 10_000_000_000L;
 
     /** How long the positions of other members wait in memory before they are saved. */
     static final long POSITION_SAVE_NANOS = 1_000_000_000L;
 
-    /** To how many members a mark is sent; all are asked at the next start, so a few suffice. */
+    /**
+     * The number of members to which a checkpoint is sent. A few suffice, because the next start
+     * queries all members.
+     */
     static final int CHECKPOINT_FANOUT = 3;
 
     private final Environment environment;
@@ -87,7 +97,7 @@ public final class RollbackGuard implements RollbackWitnesses {
     private volatile boolean isVerifiedByPeer;
 
     /**
-     * @param epoch of the ring that this node uses; called from any thread
+     * @param epoch supplies this node's ring epoch; called from any thread
      */
     public RollbackGuard(
             RollbackInputs inputs,
@@ -102,8 +112,9 @@ public final class RollbackGuard implements RollbackWitnesses {
         this.runId = inputs.runId();
         this.fileIdentity = inputs.fileIdentity();
         this.isCopiedDirectory = inputs.isCopiedDirectory();
-        // The clock orders a life on a new disk after lives that only an absent member remembers.
-        // If it was set back, that member can cause one needless repair.
+        // A new disk has no record of earlier runs, so the wall clock ensures that this run is
+        // ordered after them. If the clock was set back, a member that remembers such a run can
+        // trigger one unnecessary repair.
         this.runOrder = Math.max(historyAtStart.nextOrder(), environment.wallMillis());
         this.history =
                 isCopiedDirectory ? historyAtStart : historyAtStart.withFileIdentity(fileIdentity);
@@ -111,7 +122,10 @@ public final class RollbackGuard implements RollbackWitnesses {
         this.startedNanos = environment.nanos();
     }
 
-    /** Begins to ask, and records this life in the directory before any member learns of it. */
+    /**
+     * Starts querying the members, and records this run in the directory before any member learns
+     * of it.
+     */
     public void start() {
         save();
         queryPeriodically(0);
@@ -122,27 +136,30 @@ public final class RollbackGuard implements RollbackWitnesses {
     }
 
     /**
-     * Whether enough members have been asked. Until then this node may have lost data without
-     * knowing it. From any thread.
+     * Whether the start-up check has finished. Until then this node may have lost data without
+     * knowing it. Thread-safe.
      */
     public boolean isCheckComplete() {
         return isCheckComplete;
     }
 
     /**
-     * Whether a member, if there is any, has responded, and its response has been acted on. No
-     * timeout replaces this. From any thread.
+     * Whether at least one member's reply has been processed, or there are no other members. A
+     * timeout never makes this true. Thread-safe.
      */
     public boolean isVerifiedByPeer() {
         return isVerifiedByPeer;
     }
 
-    /** The members for which a copied directory still waits. From any thread. */
+    /** The members whose replies are still needed to verify a copied directory. Thread-safe. */
     public List<NodeId> awaitedMembers() {
         return awaitedMembers;
     }
 
-    /** An operator states that the copied directory is current, so it waits like any other. */
+    /**
+     * Treats a copied directory as current, for example at an operator's request, so that the
+     * normal timeouts apply.
+     */
     public void trustCopiedDirectory() {
         if (isCopiedDirectory) {
             isCopiedDirectory = false;
@@ -162,14 +179,20 @@ public final class RollbackGuard implements RollbackWitnesses {
         return new PositionReport(epoch.get(), runId, port.position(), runOrder);
     }
 
-    /** The member can be told something; perhaps again, since it may have lost its disk. */
+    /**
+     * Sends a request even if the member has already stored this run, because it may have lost its
+     * disk since.
+     */
     public void onConnected(NodeId member) {
         disconnectedMembers.remove(member);
         sendWitnessRequest(member);
         updateStatus();
     }
 
-    /** The member may be about to be restored, and may have been this node's only witness. */
+    /**
+     * Saves the member's position, because the member may be about to be restored. Also reports
+     * this node's position to another witness, in case only the disconnected member knew it.
+     */
     public void onDisconnected(NodeId member) {
         disconnectedMembers.add(member);
         if (unsavedPositions.containsKey(member)) {
@@ -183,7 +206,8 @@ public final class RollbackGuard implements RollbackWitnesses {
     }
 
     /**
-     * The cluster metadata has changed: the members may be others, and this node may have voted.
+     * Takes a checkpoint, because this node may have voted on the change. The set of members may
+     * also have changed.
      */
     public void onMetadataChanged() {
         takeCheckpoint();
@@ -199,7 +223,10 @@ public final class RollbackGuard implements RollbackWitnesses {
                 RETRY_BACKOFF.maxDelayNanos(attempts), () -> queryPeriodically(attempts + 1));
     }
 
-    /** Asks what it remembers; then, once that has been acted on, to remember this life. */
+    /**
+     * First requests the member's record of this node. Once that reply has been processed, asks the
+     * member to store this run.
+     */
     private void sendWitnessRequest(NodeId member) {
         if (!respondedMembers.contains(member)) {
             environment.send(member, new WitnessRequest(epoch.get(), 0, 0, 0, 0));
@@ -211,7 +238,7 @@ public final class RollbackGuard implements RollbackWitnesses {
         }
     }
 
-    /** A member says what it remembers of this node. */
+    /** Checks a member's record of this node against the data directory. */
     public void onMessage(NodeId from, WitnessReply reply) {
         if (reply.position() != WitnessReply.POSITION_NOT_SUPPORTED) {
             membersTrackingPositions.add(from);
@@ -238,7 +265,10 @@ public final class RollbackGuard implements RollbackWitnesses {
         updateStatus();
     }
 
-    /** Once in a life: it also covers whatever else the directory turns out to lack. */
+    /**
+     * Reports the data loss only once per run, because that also covers any further loss detected
+     * later.
+     */
     private void onRollbackDetected() {
         if (!isRollbackDetected) {
             isRollbackDetected = true;
@@ -289,9 +319,9 @@ public final class RollbackGuard implements RollbackWitnesses {
     }
 
     /**
-     * A member asks what this node remembers of it, or has it remember something. A request is
-     * served from memory, so that a full disk here keeps no other node from starting. New
-     * information is acknowledged once it is on disk.
+     * Returns or updates this node's record of a member. A query is served from memory, so that a
+     * full disk here prevents no other node from starting. An update is acknowledged once it is on
+     * disk.
      */
     public void onMessage(NodeId from, WitnessRequest request) {
         if (request.runId() == ProcessRun.NONE.id()) {
@@ -375,7 +405,7 @@ public final class RollbackGuard implements RollbackWitnesses {
         save();
     }
 
-    /** One save at a time; what comes meanwhile goes into the next. */
+    /** Only one save runs at a time. Changes made meanwhile go into the next save. */
     private void save() {
         needsAnotherSave = isSaving;
         if (isSaving) {
@@ -414,7 +444,7 @@ public final class RollbackGuard implements RollbackWitnesses {
         }
     }
 
-    /** A few of the members that know of this life, chosen at random. */
+    /** Sends the checkpoint to a few random members that have stored this run. */
     private void announceCheckpoint() {
         List<NodeId> members = new ArrayList<>(membersStoringThisRun);
         members.retainAll(respondedMembers);

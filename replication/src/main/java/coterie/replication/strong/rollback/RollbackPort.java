@@ -6,25 +6,31 @@ import java.util.List;
 /** What the {@link RollbackGuard} needs from its node. */
 public interface RollbackPort {
 
-    /** All members but this node, in the order of their names. */
+    /** All members except this node, sorted by name. */
     List<NodeId> otherMembers();
 
     /** Whether the member is being removed as dead, and so will never respond. */
     boolean isRemoved(NodeId member);
 
-    /** The sum of the shards' durable commit numbers. From any thread. */
+    /** The sum of the shards' durable commit numbers. Thread-safe. */
     long position();
 
-    /** The position found on disk, or {@code Long.MAX_VALUE} if a shard is known to be empty. */
+    /**
+     * The value of {@link #position} recovered from disk at start-up, or {@code Long.MAX_VALUE} if
+     * a shard is known to be empty.
+     */
     long recoveredPosition();
 
-    /** The shards may keep the incarnations with which they were shut down. */
+    /**
+     * Lets the shards reuse the incarnation ids that they had at shutdown, because no data was
+     * lost.
+     */
     void keepIncarnations();
 
     /**
-     * The shards have lost data.
+     * Notifies the shards that they have lost data.
      *
-     * @param onDurable run on the mailbox once all of them have recorded that
+     * @param onDurable runs on the guard's mailbox once all shards have durably recorded the loss
      */
     void onDataLossDetected(Runnable onDurable);
 }

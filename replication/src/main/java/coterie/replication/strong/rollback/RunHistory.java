@@ -13,15 +13,15 @@ import java.util.TreeMap;
 
 /**
  * The process runs ({@link ProcessRun}) that a data directory records: its own, and the latest ones
- * of each other member. Each life has its own progress, because a later life's writes do not
- * replace those of an earlier one.
+ * of each other member. Each run has its own progress, because a later run's writes do not replace
+ * those of an earlier one.
  *
- * @param localRuns the directory's own lives, {@link #MAX_LOCAL_RUNS} at most
- * @param peerRuns the other members' lives, {@link #MAX_RUNS_PER_PEER} each, the latest at the end
- * @param minCheckedOrder lives of a lower order ended before the directory last discarded its trust
- *     in its own data, so it need not contain their writes
- * @param fileIdentity of the directory's files when it was last known to be current, or 0 if
- *     unknown
+ * @param localRuns the directory's own runs, at most {@link #MAX_LOCAL_RUNS}
+ * @param peerRuns up to {@link #MAX_RUNS_PER_PEER} runs of each other member, oldest first
+ * @param minCheckedOrder runs with a lower order are not checked, because they were evicted or
+ *     precede a data loss that has already been handled
+ * @param fileIdentity the identity of the directory's files when it was last known to be current,
+ *     or 0 if unknown
  */
 public record RunHistory(
         List<ProcessRun> localRuns,
@@ -29,19 +29,19 @@ public record RunHistory(
         long minCheckedOrder,
         long fileIdentity) {
 
-    /** Older lives are no longer checked. */
+    /** Older runs are no longer checked. */
     static final int MAX_LOCAL_RUNS = 64;
 
-    /** The last one, and the one before it, a message of which may come late. */
+    /** The latest run, and the previous run, whose messages may arrive late. */
     static final int MAX_RUNS_PER_PEER = 2;
 
-    /** Of a directory that has none. */
+    /** The history of a new directory. */
     public static final RunHistory NONE =
             new RunHistory(List.of(), Collections.emptySortedMap(), 0, 0);
 
     private static final int FORMAT = 2;
 
-    /** The identities of real directories are odd. */
+    /** Matches no real directory, because real identities are odd. */
     private static final long COPIED_IDENTITY = -2;
 
     public RunHistory {
@@ -49,7 +49,6 @@ public record RunHistory(
         peerRuns = Collections.unmodifiableSortedMap(new TreeMap<>(peerRuns));
     }
 
-    /** The directory contains this much of a life. */
     RunHistory withLocalRun(ProcessRun run) {
         List<ProcessRun> updated = addOrMerge(localRuns, run, MAX_LOCAL_RUNS);
         boolean evictsOldest =
@@ -61,7 +60,6 @@ public record RunHistory(
         return new RunHistory(updated, peerRuns, newMinOrder, fileIdentity);
     }
 
-    /** With what the member says of itself. */
     RunHistory withPeerRun(NodeId member, ProcessRun run) {
         TreeMap<NodeId, List<ProcessRun>> updated = new TreeMap<>(peerRuns);
         updated.put(
@@ -70,7 +68,7 @@ public record RunHistory(
         return new RunHistory(localRuns, updated, minCheckedOrder, fileIdentity);
     }
 
-    /** A known life keeps its place, so that a late message does not make it the latest. */
+    /** A known run keeps its index, so that a late message does not make it the latest. */
     private static List<ProcessRun> addOrMerge(List<ProcessRun> runs, ProcessRun run, int maxRuns) {
         List<ProcessRun> updated = new ArrayList<>(runs);
         for (int i = 0; i < updated.size(); i++) {
@@ -83,7 +81,7 @@ public record RunHistory(
         return List.copyOf(updated.subList(Math.max(0, updated.size() - maxRuns), updated.size()));
     }
 
-    /** With the position that the storage reached in the last life. */
+    /** Returns a copy in which the last local run has the position recovered from storage. */
     public RunHistory withFinalPosition(long position) {
         return new RunHistory(
                 localRuns.stream()
@@ -97,35 +95,37 @@ public record RunHistory(
                 fileIdentity);
     }
 
-    /** The directory no longer claims to contain the writes of lives below this order. */
+    /** Returns a copy that no longer claims to contain the writes of runs below this order. */
     RunHistory withMinCheckedOrder(long order) {
         return new RunHistory(localRuns, peerRuns, Math.max(minCheckedOrder, order), fileIdentity);
     }
 
-    /** The directory is known to be current with these files. */
     RunHistory withFileIdentity(long newIdentity) {
         return new RunHistory(localRuns, peerRuns, minCheckedOrder, newIdentity);
     }
 
-    /** The same in a copied file. It matches no directory until it is known to be current again. */
+    /**
+     * Returns this history marked as coming from a copied file. It matches no directory until it is
+     * known to be current again.
+     */
     public RunHistory markedAsCopy() {
         return fileIdentity == 0 ? this : withFileIdentity(COPIED_IDENTITY);
     }
 
-    /** Without former members. */
+    /** Returns a copy without the runs of former members. */
     RunHistory retainMembers(List<NodeId> members) {
         TreeMap<NodeId, List<ProcessRun>> remaining = new TreeMap<>(peerRuns);
         remaining.keySet().retainAll(members);
         return new RunHistory(localRuns, remaining, minCheckedOrder, fileIdentity);
     }
 
-    /** The last life of the member that is remembered. */
+    /** Returns {@link ProcessRun#NONE} if no run of the member is recorded. */
     public ProcessRun latestRunOf(NodeId member) {
         List<ProcessRun> runs = peerRuns.getOrDefault(member, List.of());
         return runs.isEmpty() ? ProcessRun.NONE : runs.getLast();
     }
 
-    /** An order above that of every own life. */
+    /** Returns a {@link ProcessRun#runOrder} above that of every local run. */
     long nextOrder() {
         return localRuns.stream()
                 .mapToLong(run -> run.runOrder() + 1)
@@ -133,8 +133,9 @@ public record RunHistory(
     }
 
     /**
-     * Whether what a member remembers is consistent with this directory. An unknown life is no
-     * evidence of a rollback if it is known to be older: the member may be out of date itself.
+     * Whether this directory contains all the progress that a member has recorded. An unknown run
+     * does not indicate a rollback if it is known to be older, because the member itself may be out
+     * of date.
      */
     public boolean isConsistentWith(ProcessRun witnessedRun) {
         return witnessedRun.id() == ProcessRun.NONE.id()
@@ -146,7 +147,10 @@ public record RunHistory(
                                         && run.position() >= witnessedRun.position());
     }
 
-    /** The layout is in {@code storage/FORMATS.md}. Version 0.2.0 ignores the second part. */
+    /**
+     * The layout is in {@code storage/FORMATS.md}. Release 0.2.0 ignores the fields from {@code
+     * minCheckedOrder} onwards.
+     */
     public byte[] encode() {
         Output out = new Output();
         out.u8(FORMAT);
@@ -178,12 +182,12 @@ public record RunHistory(
         }
     }
 
-    /** What these bytes say. */
     public static RunHistory decode(byte[] bytes) throws MalformedException {
         Input in = new Input(bytes);
         int format = in.u8();
         if (format != FORMAT) {
-            throw new MalformedException("lives of format " + format + ", not " + FORMAT);
+            throw new MalformedException(
+                    "unsupported run history format " + format + ", expected " + FORMAT);
         }
         List<ProcessRun> localRuns = readRuns(in, ProcessRun.UNKNOWN_POSITION);
         TreeMap<NodeId, List<ProcessRun>> peerRuns = new TreeMap<>();

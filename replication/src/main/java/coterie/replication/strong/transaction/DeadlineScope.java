@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeadlineScope {
 
-    /** So many keys are asked at once, since each may bring megabytes. */
+    /** Limits how many keys are requested at once, because each reply may have megabytes. */
     private static final int MAX_CONCURRENCY = 16;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -28,7 +28,10 @@ final class DeadlineScope {
     private static final Backoff RETRY_BACKOFF =
             new Backoff(20 * NANOS_PER_MILLI, 320 * NANOS_PER_MILLI);
 
-    /** A step gives up earlier by this share of the time, so that its reason arrives. */
+    /**
+     * A request's timeout is at most 95% of the scope's remaining time, so that its failure arrives
+     * before the deadline.
+     */
     private static final int RESPONSE_MARGIN_DIVISOR = 20;
 
     private final TransactionEnvironment context;
@@ -40,7 +43,8 @@ final class DeadlineScope {
     private boolean hasEnded;
 
     /**
-     * @param onTimeout hears what was last in the way, if the time runs out before {@link #end}
+     * @param onTimeout receives the most recent cause of delay, if the deadline passes before
+     *     {@link #end}
      */
     DeadlineScope(TransactionEnvironment context, long timeoutNanos, Consumer<Failure> onTimeout) {
         this.context = context;
@@ -69,14 +73,14 @@ final class DeadlineScope {
         context.events().recordEvent(event);
     }
 
-    /** Notes that another transaction holds the key. */
+    /** Records that another transaction holds the key, as the cause of a possible timeout. */
     void recordContention(Key key) {
         timeoutCause = new Failure.Contended(key);
     }
 
     /**
-     * Sends a request once, with half of the time at most, so that a proposer that stands still
-     * leaves time for another.
+     * Sends a request once, with at most half of the scope's timeout, so that a stalled proposer
+     * leaves time to try another.
      */
     void send(
             Key key,
@@ -86,10 +90,11 @@ final class DeadlineScope {
         send(new StrongRequest(key, action, fencingToken, timeoutNanos / 2 + 1), listener);
     }
 
-    /** Sends a request once, with no more time than the task has left. */
+    /** Sends a request once, with its timeout capped at the scope's remaining time. */
     void send(StrongRequest request, Consumer<StrongOutcome> listener) {
         long remainingNanos = remainingNanos();
-        // Timers do not count a machine's sleep, after which an id may have been forgotten.
+        // Timers stop while the machine is suspended, and the transaction record may have been
+        // purged meanwhile, so check the clock too.
         if (hasEnded || remainingNanos <= 0) {
             return;
         }
@@ -105,7 +110,8 @@ final class DeadlineScope {
         if (outcome instanceof Failure.QuorumNotMet quorumNotMet && !isContendedAtDeadline()) {
             timeoutCause = quorumNotMet.withUnknownOutcome();
         } else if (outcome instanceof Failure failure && timeoutCause instanceof Failure.NotReady) {
-            // These are told in other words, since theirs say that nothing was done.
+            // Converted to NotReady, because the original failures would tell the client that
+            // nothing was done.
             timeoutCause =
                     switch (failure) {
                         case Failure.NotReady notReady -> notReady;
@@ -119,12 +125,15 @@ final class DeadlineScope {
         }
     }
 
-    /** The last step of a long wait has too little time to say anything about the replicas. */
+    /**
+     * Whether the scope has used up its time waiting for a contended key. A request then fails for
+     * lack of time, which does not indicate a replica failure.
+     */
     private boolean isContendedAtDeadline() {
         return timeoutCause instanceof Failure.Contended && remainingNanos() < NANOS_PER_MILLI;
     }
 
-    /** Sends a repeatable request until it is answered. */
+    /** Sends an idempotent request, and retries after each failure until the deadline. */
     void sendWithRetries(Key key, StrongRequest.Action action, Consumer<StrongOutcome> listener) {
         send(
                 key,
@@ -139,12 +148,12 @@ final class DeadlineScope {
                 });
     }
 
-    /** Goes on after a failure. */
+    /** Runs the task after a backoff that grows with each failure. */
     void retry(Runnable task) {
         runAfterBackoff(RETRY_BACKOFF, failures++, task);
     }
 
-    /** Goes on after a pause. */
+    /** Runs the task after a pause, unless the scope has ended. */
     void runAfterBackoff(Backoff backoff, int previousAttempts, Runnable task) {
         Environment environment = context.environment();
         environment.schedule(
@@ -157,10 +166,10 @@ final class DeadlineScope {
     }
 
     /**
-     * Takes a step for each item, side by side.
+     * Runs an asynchronous step for each item, with limited concurrency.
      *
-     * @param items at least one
-     * @param step runs its second argument when it is over
+     * @param items must not be empty
+     * @param step must run its second argument when it has finished
      */
     static <T> void forEachConcurrently(
             List<T> items, BiConsumer<T, Runnable> step, Runnable onDone) {

@@ -13,12 +13,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves the intents that a request encounters. A reader looks up the transaction's decision, and
- * a writer has the intent removed.
+ * Resolves the intents (provisional writes of transactions) that a request encounters. A read looks
+ * up the transaction's decision, and a write first removes the intent.
  */
 record IntentResolver(DeadlineScope scope) {
 
-    /** Tells the key's state at one moment, without an intent. It waits for nobody. */
+    /** Reads the key's state with any intent resolved. Never waits for an open transaction. */
     void read(Key key, Consumer<Unresolved> listener) {
         inspect(key, observed -> resolveForRead(key, observed, listener));
     }
@@ -31,13 +31,14 @@ record IntentResolver(DeadlineScope scope) {
                     if (outcome instanceof Unresolved observed) {
                         listener.accept(observed);
                     } else {
-                        // Only a faulty peer says anything else, and it is not to end this shard.
+                        // Only a faulty peer returns another outcome, and that must not crash this
+                        // shard.
                         scope.retry(() -> inspect(key, listener));
                     }
                 });
     }
 
-    /** The same, where the register was just read. */
+    /** Like {@link #read}, but starts from a state that was just read. */
     void resolveForRead(Key key, Unresolved observed, Consumer<Unresolved> listener) {
         resolveForRead(key, observed, false, listener);
     }
@@ -73,8 +74,8 @@ record IntentResolver(DeadlineScope scope) {
     }
 
     /**
-     * A record that does not name the try may have been committed and forgotten since the key was
-     * read.
+     * Rereads the key. If the record does not name the intent's attempt, the transaction may have
+     * committed and been cleaned up since the first read.
      */
     private void confirmOrphaned(Key key, Intent intent, Consumer<Unresolved> listener) {
         inspect(
@@ -109,7 +110,10 @@ record IntentResolver(DeadlineScope scope) {
         return new Unresolved(observed.state().withIntentResolved(isCommitted), observed.epoch());
     }
 
-    /** Removes the state's intent once its try has ended, or was aborted for taking too long. */
+    /**
+     * Removes the state's intent once its attempt has ended. Aborts the attempt if it takes too
+     * long.
+     */
     void remove(Key key, RegisterState state, Runnable onRemoved) {
         Intent intent = Objects.requireNonNull(state.intent());
         scope.recordEvent(Event.INTENT_ENCOUNTERED);
@@ -119,7 +123,9 @@ record IntentResolver(DeadlineScope scope) {
                         intent.attempt(), stored -> resolve(key, intent, stored, onRemoved));
     }
 
-    /** The same without waiting; {@code onStillOpen} runs where its try is still open. */
+    /**
+     * Like {@link #remove}, but runs {@code onStillOpen} instead of waiting for an open attempt.
+     */
     void removeIfEnded(Key key, RegisterState state, Runnable onRemoved, Runnable onStillOpen) {
         Intent intent = Objects.requireNonNull(state.intent());
         scope.recordEvent(Event.INTENT_ENCOUNTERED);
@@ -137,8 +143,8 @@ record IntentResolver(DeadlineScope scope) {
     }
 
     /**
-     * A committed record stays as long as one of its intents does, so an intent without one is
-     * void.
+     * A committed record is kept as long as any of its intents exists, so an intent without a
+     * record is discarded.
      */
     private void resolve(
             Key key,
@@ -155,7 +161,7 @@ record IntentResolver(DeadlineScope scope) {
                 _ -> onRemoved.run());
     }
 
-    /** Removes all intents of a try that has ended. */
+    /** Removes all intents of an attempt that has ended. */
     void removeAll(TransactionRecord record, Runnable onRemoved) {
         StrongRequest.ResolveIntent resolve =
                 new StrongRequest.ResolveIntent(record.attempt(), record.isCommitted());

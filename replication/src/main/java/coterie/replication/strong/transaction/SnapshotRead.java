@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a consistent snapshot of several strong keys. It rereads them until two rounds agree, which
- * proves that all values were current between those rounds. If writers leave no such gap, it holds
- * the keys with a transaction that changes nothing.
+ * proves that all values were current between those rounds. If concurrent writes keep changing the
+ * keys, it locks them with a transaction that writes nothing.
  */
 final class SnapshotRead {
 
@@ -42,7 +42,7 @@ final class SnapshotRead {
 
     /**
      * The revision of a key without a version. A key that was written, deleted and purged looks
-     * unwritten, but its replicas then report a higher forgotten ballot or another epoch.
+     * unwritten, but its replicas then report a higher {@code evictedUpTo} ballot or another epoch.
      */
     private record Unwritten(Ballot evictedUpTo, Epoch epoch) implements Revision {}
 

@@ -13,18 +13,18 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
- * Removes the intents of finished transaction attempts, and then lets their records expire. The
- * coordinator triggers it immediately, the record's proposer after a delay, and a sweep if both
- * have died.
+ * Removes the intents (provisional writes) of finished transaction attempts, and then lets their
+ * records expire. The coordinator normally starts the cleanup. If it has crashed, the node that
+ * proposed the record does so after a delay. If both have crashed, a background sweep does.
  */
 public final class TransactionCleanup {
 
-    /** After so long without a change, a record or an intent counts as left behind. */
+    /** A record or intent that is unchanged for this long counts as abandoned. */
     public static final long ABANDONED_AFTER_MILLIS = 10_000;
 
     private static final long TIMEOUT_NANOS = 10_000_000_000L;
 
-    /** So many run at once; a sweep finds the others. */
+    /** The limit on concurrent cleanups. A later sweep finds those that were skipped. */
     private static final int MAX_RUNNING = 1_024;
 
     private final TransactionEnvironment context;
@@ -35,7 +35,10 @@ public final class TransactionCleanup {
         this.context = context;
     }
 
-    /** This node proposes the request. If it writes a record, that is watched until it is clean. */
+    /**
+     * Called for each request that this node proposes. A write of a transaction record restarts the
+     * record's cleanup timer, or cancels it if the record is cleaned up.
+     */
     public void onProposed(StrongRequest request) {
         Key key = request.key();
         if (isRecord(key) && request.action() instanceof StrongRequest.Change change) {
@@ -62,12 +65,12 @@ public final class TransactionCleanup {
         return key.bucket().equals(TransactionRecord.BUCKET);
     }
 
-    /** Whether a register holds something of a transaction that is not cleaned up. */
+    /** Whether a register holds an intent, or a transaction record that has not been cleaned up. */
     public static boolean isUnfinished(Key key, RegisterState state) {
         return state.intent() != null || (isRecord(key) && !state.isPurgeable());
     }
 
-    /** Cleans up such a register; {@code onDone} runs whether that succeeds or not. */
+    /** Cleans up an unfinished register. Runs {@code onDone} whether or not that succeeds. */
     public void cleanUpRegister(Key key, RegisterState state, Runnable onDone) {
         if (isRecord(key)) {
             abortAndCleanUp(key, _ -> true, onDone);
@@ -80,7 +83,8 @@ public final class TransactionCleanup {
     }
 
     /**
-     * Cleans up after the record's try if it is one of these, and aborts it first if it is open.
+     * Cleans up the record's attempt if it matches the filter, and aborts it first if it is still
+     * open.
      */
     void abortAndCleanUp(Key key, Predicate<Version> attemptFilter, Runnable onDone) {
         runIfBelowLimit(
@@ -112,7 +116,7 @@ public final class TransactionCleanup {
         });
     }
 
-    /** Cleans up after a try that has ended. */
+    /** Removes the intents of an attempt that has ended, and then marks its record as purgeable. */
     void cleanUpEndedAttempt(Key key, VersionedRecord stored) {
         runIfBelowLimit(
                 () -> {},

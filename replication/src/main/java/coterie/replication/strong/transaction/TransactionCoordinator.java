@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The first attempt acquires all keys at once and never waits. If a key was held, later attempts
  * acquire the keys in order and wait at each, which prevents deadlock. After any failure, the
- * coordinator reads the record and starts a new attempt, which voids whatever the previous one
- * left.
+ * coordinator reads the record and starts a new attempt, which invalidates the intents of the
+ * previous one.
  */
 final class TransactionCoordinator {
 
@@ -50,9 +50,9 @@ final class TransactionCoordinator {
     private boolean mayBeDecided;
 
     /**
-     * @param versionGenerator names each try
-     * @param onAllKeysHeld runs once a try holds all keys, and lets it commit by its second
-     *     argument
+     * @param versionGenerator generates a unique id for each attempt
+     * @param onAllKeysHeld runs once an attempt holds all keys, and must run its second argument to
+     *     commit
      */
     TransactionCoordinator(
             TransactionEnvironment context,
@@ -73,7 +73,7 @@ final class TransactionCoordinator {
         this.requestDigest = TransactionRecord.digestOf(request);
     }
 
-    /** Most ids are new, so the record is read only if it turns out to be there. */
+    /** Most ids are new, so the record is read only if creating it fails. */
     void start() {
         openAttempt(null);
     }
@@ -127,7 +127,9 @@ final class TransactionCoordinator {
         }
     }
 
-    /** Puts the intent on a key, or notes in {@code failures} why it is not known to be there. */
+    /**
+     * Places the intent on a key. If that is not confirmed, adds the reason to {@code failures}.
+     */
     private void acquire(
             VersionedRecord openRecord,
             Part part,
@@ -182,8 +184,8 @@ final class TransactionCoordinator {
     }
 
     /**
-     * A rejection is recorded like a commit, since another try of the id may be in progress
-     * elsewhere.
+     * A rejection is recorded like a commit, because another node may be running an attempt with
+     * the same id.
      */
     private void decide(VersionedRecord openRecord, TransactionOutcome outcome) {
         mayBeDecided = true;
@@ -212,11 +214,13 @@ final class TransactionCoordinator {
             respond(StrongOutcome.IdInUse.ID_IN_USE);
         } else if (record.status()
                 instanceof TransactionRecord.Decided(TransactionOutcome outcome)) {
-            // The clean-up leaves first, so that the client's next request seldom meets an intent.
+            // Cleanup starts before the response, so that the client's next request rarely
+            // encounters an intent.
             cleanup.cleanUpEndedAttempt(recordStore.key(), stored);
             respond(outcome);
         } else if (record.isOpen() && hasOpenedAttempt && !ownAttempts.contains(record.attempt())) {
-            // The client has tried again elsewhere, and two who displace each other never finish.
+            // The client has retried on another node. Wait for that attempt, because two
+            // coordinators that keep replacing each other's attempts never finish.
             scope.recordContention(request.parts().getFirst().key());
             recordStore.awaitAttemptEnd(record.attempt(), this::continueFrom);
         } else {
@@ -224,7 +228,10 @@ final class TransactionCoordinator {
         }
     }
 
-    /** Ends without an outcome, and frees the keys so that nobody has to wait for them. */
+    /**
+     * Fails without a decision, and releases the keys so that other requests need not wait for
+     * them.
+     */
     private void giveUp(Failure failure) {
         cleanup.abortAndCleanUp(recordStore.key(), ownAttempts::contains, () -> {});
         respond(failure);

@@ -28,9 +28,10 @@ import java.util.List;
  * aborted, 2 committed, 3 rejected, followed by the key and the outcome); the keys with a varint
  * count. A key is its bucket as a string, a varint length, and its bytes.
  *
- * @param digest of the request, to detect a different request with the same id
- * @param attempt the only attempt that may commit, or the last that could have
- * @param keys the keys that may still have its intent; without any, the record expires
+ * @param digest a hash of the request, to detect a different request with the same id
+ * @param attempt the latest attempt, which is the only one that may commit
+ * @param keys the keys that may still have that attempt's intent; a record without keys can be
+ *     purged
  */
 public record TransactionRecord(long digest, Version attempt, Status status, List<Key> keys) {
 
@@ -44,21 +45,24 @@ public record TransactionRecord(long digest, Version attempt, Status status, Lis
     /** The status of the attempt. */
     sealed interface Status {}
 
-    /** The id has no outcome yet. */
+    /** The transaction has no outcome yet. */
     enum Undecided implements Status {
         OPEN,
-        /** This try will never commit, but another one may. */
+        /** This attempt will never commit, but a later attempt may. */
         ABORTED
     }
 
-    /** The id has this final outcome. */
+    /** The transaction's final outcome. */
     record Decided(TransactionOutcome outcome) implements Status {}
 
     static Key keyOf(String id) {
         return Key.of(BUCKET, id.getBytes(US_ASCII));
     }
 
-    /** The fence is left out, so that a lock's next holder can ask for the outcome. */
+    /**
+     * Excludes the fencing token, so that a lock's next holder can resend the request to learn its
+     * outcome.
+     */
     static long digestOf(TransactionRequest request) {
         Output out = new Output();
         for (TransactionRequest.Part part : request.parts()) {
@@ -86,7 +90,7 @@ public record TransactionRecord(long digest, Version attempt, Status status, Lis
         return new TransactionRecord(digest, attempt, newStatus, keys);
     }
 
-    /** The same, once no key has its intent. */
+    /** Returns the record to store once all intents have been removed. */
     TransactionRecord withoutKeys() {
         return new TransactionRecord(digest, attempt, status, List.of());
     }
@@ -136,7 +140,8 @@ public record TransactionRecord(long digest, Version attempt, Status status, Lis
             }
             return new TransactionRecord(digest, attempt, status, keys);
         } catch (MalformedException | IllegalArgumentException e) {
-            throw new IllegalStateException("a sound record that makes no sense", e);
+            throw new IllegalStateException(
+                    "transaction record has a valid checksum but cannot be decoded", e);
         }
     }
 
@@ -151,9 +156,9 @@ public record TransactionRecord(long digest, Version attempt, Status status, Lis
                 if (StrongCodec.decodeOutcome(in) instanceof StrongOutcome.Rejection reason) {
                     yield new Decided(new TransactionOutcome.Rejected(key, reason));
                 }
-                throw new MalformedException("a refusal without a reason");
+                throw new MalformedException("rejected transaction has no rejection reason");
             }
-            default -> throw new MalformedException("the unknown status " + kind);
+            default -> throw new MalformedException("unknown transaction status: " + kind);
         };
     }
 

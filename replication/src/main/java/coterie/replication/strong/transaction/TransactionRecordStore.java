@@ -18,10 +18,12 @@ import org.jspecify.annotations.Nullable;
  */
 record TransactionRecordStore(DeadlineScope scope, Key key) {
 
-    /** An open try is waited for so long, and then aborted: its coordinator may be dead. */
+    /**
+     * An attempt that stays open for this long is aborted, because its coordinator may have died.
+     */
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
 
-    /** Or so long for each of its keys if that is more, since it may take them one by one. */
+    /** Lengthens the timeout for an attempt with many keys, which it may acquire one by one. */
     private static final long TIMEOUT_PER_KEY_NANOS = 50_000_000;
 
     private static final Backoff POLL_BACKOFF = new Backoff(1_000_000, 8_000_000);
@@ -29,7 +31,10 @@ record TransactionRecordStore(DeadlineScope scope, Key key) {
     /** A record and its version. */
     record VersionedRecord(TransactionRecord record, Version version) {
 
-        /** A record that is clean has no intents, so one that turns up later is a stray copy. */
+        /**
+         * Whether this record decides the attempt's intents. That is false after the cleanup,
+         * because any intent that appears then is a delayed duplicate.
+         */
         boolean coversIntentsOf(Version attempt) {
             return record.attempt().equals(attempt) && !record.keys().isEmpty();
         }
@@ -39,7 +44,7 @@ record TransactionRecordStore(DeadlineScope scope, Key key) {
         this(scope, TransactionRecord.keyOf(id));
     }
 
-    /** Tells the record, or null where there is none. */
+    /** Passes the record to the listener, or null if there is none. */
     void read(Consumer<@Nullable VersionedRecord> listener) {
         scope.sendWithRetries(
                 key,
@@ -54,10 +59,11 @@ record TransactionRecordStore(DeadlineScope scope, Key key) {
     }
 
     /**
-     * Puts a record in the place of the one before, or of none. It is sent once, since a late copy
-     * could open a try that was aborted and forgotten.
+     * Replaces the expected record, or creates the record if {@code expected} is null. The write is
+     * never resent, because a delayed duplicate could reopen an attempt that was aborted and
+     * purged.
      *
-     * @param onFailure hears why it is not known to stand there
+     * @param onFailure receives the outcome if the write is not confirmed
      */
     void replace(
             @Nullable VersionedRecord expected,
@@ -85,7 +91,10 @@ record TransactionRecordStore(DeadlineScope scope, Key key) {
                 });
     }
 
-    /** Tells the record once this try is open no more, and aborts it if that takes too long. */
+    /**
+     * Passes the record to the listener once the attempt is no longer open. Aborts the attempt if
+     * that takes too long.
+     */
     void awaitAttemptEnd(Version attempt, Consumer<@Nullable VersionedRecord> listener) {
         poll(attempt, scope.remainingNanos(), 0, listener);
     }
@@ -109,7 +118,7 @@ record TransactionRecordStore(DeadlineScope scope, Key key) {
         });
     }
 
-    /** Aborts an open try; {@code onFailure} runs where that is not known to have happened. */
+    /** Aborts an open attempt. Runs {@code onFailure} if the abort is not confirmed. */
     void abort(
             VersionedRecord openRecord, Consumer<VersionedRecord> onAborted, Runnable onFailure) {
         scope.recordEvent(Event.TRANSACTION_ABORTED);

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 public final class Transactions {
 
     /**
-     * What all snapshots of a shard may hold together, since a short request can ask for megabytes.
+     * The memory limit for all snapshots of a shard together. A small request can read megabytes.
      */
     private static final long MAX_SNAPSHOT_BYTES = 2L * SnapshotOutcome.MAX_BYTES;
 
@@ -34,7 +34,8 @@ public final class Transactions {
     private long snapshotBytes;
 
     /**
-     * @param versionGenerator gives none twice, and none that a write has
+     * @param versionGenerator generates unique versions, which must also differ from those of
+     *     single-key writes
      */
     public Transactions(TransactionEnvironment context, Supplier<Version> versionGenerator) {
         this.context = context;
@@ -42,17 +43,15 @@ public final class Transactions {
         this.cleanup = new TransactionCleanup(context);
     }
 
-    /** The key under which the id's record stands. */
     public static Key recordKeyOf(String id) {
         return TransactionRecord.keyOf(id);
     }
 
-    /** What removes the leftovers of transactions. */
     public TransactionCleanup cleanup() {
         return cleanup;
     }
 
-    /** Carries out a transaction, or tells the outcome that its id has. */
+    /** Executes a transaction, or returns the recorded outcome if its id is already decided. */
     public void transact(TransactionRequest request, Consumer<TransactionOutcome> listener) {
         new TransactionCoordinator(
                         context,
@@ -75,18 +74,21 @@ public final class Transactions {
                         });
     }
 
-    /** Reads the keys at one moment. */
+    /** Reads a consistent snapshot of the keys. */
     public void snapshot(List<Key> keys, long timeoutNanos, Consumer<SnapshotOutcome> listener) {
         new SnapshotRead(context, this, keys, timeoutNanos, listener).start();
     }
 
-    /** Counts more or fewer bytes as held by snapshots; false where they are too many then. */
+    /** Adjusts the memory used by snapshots, and returns whether it is still within the limit. */
     boolean addSnapshotBytes(long deltaBytes) {
         snapshotBytes += deltaBytes;
         return snapshotBytes <= MAX_SNAPSHOT_BYTES;
     }
 
-    /** Holds the keys for a moment, under an id that no client can name. */
+    /**
+     * Holds the keys briefly with a transaction that writes nothing, under an id that no client can
+     * use.
+     */
     void holdKeys(
             List<Key> keys,
             long timeoutNanos,
@@ -103,8 +105,8 @@ public final class Transactions {
     }
 
     /**
-     * Goes on with a client's request to one key, at which an intent was seen. A read with a token
-     * waits like a write, or a transaction with a lower token could commit behind it.
+     * Continues a single-key request that has encountered an intent. A read with a fencing token
+     * waits like a write. Otherwise a transaction with a lower token could commit after the read.
      */
     public void resumeBlockedRequest(
             StrongRequest request, Unresolved unresolved, Consumer<StrongOutcome> listener) {
@@ -126,8 +128,9 @@ public final class Transactions {
     }
 
     /**
-     * Reads a key once the attempt whose intent was seen has ended. A commit changes only the
-     * record, so a change feed that passed an open intent would miss it until the intent's removal.
+     * Reads a key after waiting for the transaction attempt that holds it to end. Change feeds need
+     * this: a commit changes only the transaction record, so a feed that skipped the key would not
+     * see the write until the intent is removed.
      */
     public void readAfterDecision(
             StrongRequest read, Unresolved unresolved, Consumer<StrongOutcome> listener) {
@@ -158,8 +161,8 @@ public final class Transactions {
         switch (outcome) {
             case Unresolved unresolved ->
                     new IntentResolver(scope).remove(request.key(), unresolved.state(), resend);
-            // An earlier sending may be with another proposer, so "nothing was done" could be
-            // wrong.
+            // Another proposer may still be executing an earlier copy of the request, so reporting
+            // "nothing was done" could be wrong.
             case Failure _ when request.isIdempotent() -> scope.retry(resend);
             case StrongOutcome finalOutcome -> onOutcome.accept(finalOutcome);
         }

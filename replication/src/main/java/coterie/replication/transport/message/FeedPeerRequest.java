@@ -17,8 +17,8 @@ import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A peer request of a change feed or a watch. A request that names a shard is routed by the
- * partition with that number, which belongs to that shard.
+ * A peer request of a change feed or a watch. A request for shard i is routed as if it were for
+ * partition i, which always belongs to that shard.
  */
 public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest<R> {
 
@@ -76,7 +76,8 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
     }
 
     /**
-     * Gets a reply only if the index has rows beyond the position, or may get some in this time.
+     * A long poll. It gets a reply only if the index has rows after the position, or may have
+     * gained some within {@code waitMillis}.
      */
     record AwaitChanges(Changes changes, int waitMillis) implements FeedPeerRequest<PeerReply.Ack> {
         static final int KIND = 0x31;
@@ -113,7 +114,10 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
         }
     }
 
-    /** Asks a shard for the stamps of the rows that a consumer has passed there. */
+    /**
+     * Requests the version stamps of keys, for changes that a feed consumer has already passed in
+     * the shard's change index.
+     */
     record Stamps(long id, Epoch epoch, int shard, StampScan scan)
             implements FeedPeerRequest<PeerReply.StampsReply> {
         static final int KIND = 0x32;
@@ -162,8 +166,8 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
     }
 
     /**
-     * Asks a replica for a key's stamp. It gets no reply if the stamp stays the known one for this
-     * time.
+     * A long poll for a key's stamp on a replica. It gets no reply if the stamp equals {@code
+     * knownStamp} for all of {@code waitMillis}.
      */
     record Watch(
             long id,

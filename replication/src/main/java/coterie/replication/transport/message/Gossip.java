@@ -14,11 +14,11 @@ import java.util.List;
 public sealed interface Gossip extends NodeMessage {
 
     /**
-     * Asks whether the node is there. Answered by {@link Pong}.
+     * Checks whether the receiver is up. The reply is {@link Pong}.
      *
      * @param load how busy the sender is, 0 to 255
-     * @param rumours what the sender has to tell; first what is said of the receiver, if that is
-     *     bad
+     * @param rumours the piggybacked rumours; a rumour that the receiver is suspect or down comes
+     *     first
      */
     record Ping(long id, Epoch epoch, int load, List<Rumour> rumours) implements Gossip {
 
@@ -47,26 +47,27 @@ public sealed interface Gossip extends NodeMessage {
     /**
      * Acknowledges a {@link Ping}.
      *
-     * @param load how busy it is, 0 to 255
-     * @param oldestHintMillis the age of the oldest hint that it holds for anybody, or {@link
-     *     #NO_HINT}
-     * @param rumours the piggybacked rumours; first the sender's own refutation, or the rumour
-     *     about the receiver
+     * @param load how busy the sender is, 0 to 255
+     * @param oldestHintMillis the age of the oldest hint that the sender holds for any node, or
+     *     {@link #NO_HINT}
+     * @param rumours the piggybacked rumours; the sender's own refutation, or the rumour about the
+     *     receiver, comes first
      */
     record Pong(long id, Epoch epoch, int load, long oldestHintMillis, List<Rumour> rumours)
             implements Gossip {
 
         static final int KIND = 0x85;
 
-        /** In place of an age: there is no hint. */
+        /** The value of {@code oldestHintMillis} if the sender holds no hints. */
         public static final long NO_HINT = -1;
 
         /**
-         * @throws IllegalArgumentException where the age is neither one nor {@link #NO_HINT}
+         * @throws IllegalArgumentException if the age is negative and not {@link #NO_HINT}
          */
         public Pong {
             if (oldestHintMillis < NO_HINT) {
-                throw new IllegalArgumentException("a hint of " + oldestHintMillis + " ms");
+                throw new IllegalArgumentException(
+                        "negative hint age: " + oldestHintMillis + " ms");
             }
             rumours = List.copyOf(rumours);
         }
@@ -88,7 +89,10 @@ public sealed interface Gossip extends NodeMessage {
         }
     }
 
-    /** Asks to ping a node that has not answered the sender. Answered by {@link PingResult}. */
+    /**
+     * Asks the receiver to ping a node that has not replied to the sender. The reply is {@link
+     * PingResult}.
+     */
     record PingRequest(long id, Epoch epoch, NodeId target, List<Rumour> rumours)
             implements Gossip {
 
@@ -115,8 +119,8 @@ public sealed interface Gossip extends NodeMessage {
     }
 
     /**
-     * The result of a {@link PingRequest}. A node also reports failure, to show that it heard the
-     * requester.
+     * The result of a {@link PingRequest}. A failure is reported too, which shows the requester
+     * that its request arrived.
      */
     record PingResult(long id, Epoch epoch, boolean reached, List<Rumour> rumours)
             implements Gossip {
@@ -145,11 +149,11 @@ public sealed interface Gossip extends NodeMessage {
     }
 
     /**
-     * Reconciles the sender's view of all members with the receiver's. Answered by {@link
+     * Reconciles the sender's view of all members with the receiver's. The reply is {@link
      * PushPullReply}.
      *
-     * @param digest of the sender's view
-     * @param states the sender's view, or empty while the digests may be equal
+     * @param digest a hash of the sender's view
+     * @param states the sender's view, or empty until the digests are known to differ
      */
     record PushPull(long id, Epoch epoch, long digest, List<Rumour> states) implements Gossip {
 
@@ -178,7 +182,7 @@ public sealed interface Gossip extends NodeMessage {
     /**
      * The responder's view of all members.
      *
-     * @param digest of that view
+     * @param digest a hash of that view
      * @param states the view, or empty if the digests were equal
      */
     record PushPullReply(long id, Epoch epoch, long digest, List<Rumour> states) implements Gossip {

@@ -10,15 +10,15 @@ import coterie.storage.version.Value;
 /**
  * The leader's response to a {@link RingReport}. It goes to the first shard.
  *
- * @param reportNumber of the report
  * @param isGranted whether the lease is granted; it is denied to a member that has not reached the
  *     leader's epoch
  * @param epochReachedByAll the epoch reached by every member that may still serve strict requests
- * @param nextSlot the first slot that the leader has not learned
+ * @param nextSlot the first slot of the metadata log that the leader has not learned
  * @param transfers the combined progress that members have reported for the leader's epoch, with at
  *     most {@link #MAX_LISTED_TRANSFERS} running transfers
  * @param clusterMillis the cluster time, or {@link Value#NO_TIME} if too few clocks agree
- * @param rawClusterMillis the same by the wall clocks, including their recent large steps
+ * @param rawClusterMillis like {@code clusterMillis}, but from the raw wall clocks, including any
+ *     recent large jumps
  */
 public record LeaseGrant(
         long reportNumber,
@@ -33,10 +33,10 @@ public record LeaseGrant(
     static final int KIND = 0xA2;
     private static final int GRANTED = 1;
 
-    /** The most transfers that are told of. */
+    /** The maximum number of running transfers that the message lists. */
     public static final int MAX_LISTED_TRANSFERS = 64;
 
-    /** A response without a time. */
+    /** Creates a response without the cluster time. */
     public LeaseGrant(
             long reportNumber,
             boolean isGranted,
@@ -53,7 +53,7 @@ public record LeaseGrant(
                 Value.NO_TIME);
     }
 
-    /** The leader's. */
+    /** The leader's epoch. */
     @Override
     public Epoch epoch() {
         return transfers.epoch();

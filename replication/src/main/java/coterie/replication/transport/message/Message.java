@@ -7,20 +7,20 @@ import coterie.storage.binary.Output;
 public sealed interface Message permits PeerRequest, PeerReply, NodeMessage {
 
     /**
-     * Matches a reply to its request: unique at the asking node while its process lives. The lowest
-     * {@link #SHARD_BITS} bits name the asking shard, to which the reply goes.
+     * Matches a reply to its request. It is unique within one run of the requesting node's process.
+     * The lowest {@link #SHARD_BITS} bits identify the requesting shard, to which the reply goes.
      */
     long id();
 
-    /** The ring that the sender knew. */
+    /** The sender's ring epoch. */
     Epoch epoch();
 
-    /** Its kind on the wire. {@link MessageCodec} knows all of them. */
+    /** The message's type code on the wire. {@link MessageCodec} lists all codes. */
     int kind();
 
-    /** Appends what follows the kind, the id and the epoch. */
+    /** Appends the body, which follows the kind, the id and the epoch. */
     void encode(Output out);
 
-    /** How many bits of an id name the shard that asked. */
+    /** The number of bits in an id that identify the requesting shard. */
     int SHARD_BITS = 8;
 }

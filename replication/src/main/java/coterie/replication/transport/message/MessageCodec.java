@@ -35,14 +35,14 @@ public final class MessageCodec {
     public record KnownMessage(Message message) implements Decoded {}
 
     /**
-     * A request of a kind that only newer versions know. It is to be answered, so that its sender
-     * need not wait.
+     * A request of a kind that only newer versions know. The receiver must reject it, so that its
+     * sender need not wait.
      */
     public record UnknownRequest(long id, Epoch epoch) implements Decoded {}
 
     /**
-     * A reply of a kind, or with an outcome, that only newer versions know: its request will run
-     * out of time.
+     * A reply of a kind, or with an outcome, that only newer versions know. Its request will time
+     * out.
      */
     public record UnknownReply(long id, Epoch epoch) implements Decoded {}
 
@@ -55,12 +55,10 @@ public final class MessageCodec {
     }
 
     /**
-     * Reads a message. What follows its known fields is ignored.
+     * Decodes a message, and ignores any bytes after its known fields.
      *
-     * @param bytes holds it, and is not kept
-     * @param offset where it begins
-     * @param length how many bytes it has
-     * @throws MalformedException where the bytes are no message
+     * @param bytes contains the message; the array is not retained
+     * @throws MalformedException if the bytes are not a valid message
      */
     public static Decoded decode(byte[] bytes, int offset, int length) throws MalformedException {
         Input in = new Input(bytes, offset, length);
@@ -76,13 +74,13 @@ public final class MessageCodec {
                     ? new UnknownRequest(id, epoch)
                     : new UnknownReply(id, epoch);
         } catch (IllegalArgumentException e) {
-            // The types themselves reject what they cannot be; here that is no bug but a frame that
-            // is none.
+            // Constructors validate their arguments. Here a violation means a malformed frame, not
+            // a bug.
             throw new MalformedException(String.valueOf(e.getMessage()));
         }
     }
 
-    /** Null where only a newer version knows it. */
+    /** Returns null for a message that only a newer version can decode. */
     private static @Nullable Message decodeBody(int kind, long id, Epoch epoch, Input in)
             throws MalformedException {
         return switch (kind) {

@@ -24,10 +24,10 @@ final class MessageFields {
 
     private static final int PRESENT = 1;
 
-    /** A bucket, a key and a digest. */
+    /** The minimum encoded size of a bucket, a key and a digest. */
     private static final int MIN_VERSION_BYTES = 4 + 2 * Long.BYTES;
 
-    /** No actors, no vector and no single dots. */
+    /** The encoded size of an empty context: zero actors, vector entries and single dots. */
     private static final int MIN_CONTEXT_BYTES = 3;
 
     private MessageFields() {}
@@ -82,9 +82,7 @@ final class MessageFields {
         return replicaCount;
     }
 
-    /**
-     * The words of {@link ReplicaCount.Symbolic} on the wire, where no number can be: append only.
-     */
+    /** The symbolic replica counts, whose wire codes lie above all numeric counts. Append only. */
     private static final List<ReplicaCount> SYMBOLIC_COUNTS =
             List.of(
                     ReplicaCount.Symbolic.ONE,
@@ -101,14 +99,14 @@ final class MessageFields {
         }
     }
 
-    /** How many of n must answer. */
+    /** Reads how many of the n replicas must respond. */
     static ReplicaCount readQuorumSize(Input in, int n) throws MalformedException {
         int code = in.u8();
         if (code >= FIRST_SYMBOLIC_CODE && code < FIRST_SYMBOLIC_CODE + SYMBOLIC_COUNTS.size()) {
             return SYMBOLIC_COUNTS.get(code - FIRST_SYMBOLIC_CODE);
         }
         if (code < 1 || code > n) {
-            throw new MalformedException(code + " answers of " + n + " replicas");
+            throw new MalformedException("invalid quorum size " + code + " for " + n + " replicas");
         }
         return new ReplicaCount.Exactly(code);
     }
@@ -168,7 +166,7 @@ final class MessageFields {
         return contexts;
     }
 
-    /** Places in a list that a request has brought. */
+    /** Writes a set of indexes into a list from the request. */
     static void putIndexes(Output out, BitSet indexes) {
         putBytes(out, indexes.toByteArray());
     }
@@ -177,7 +175,9 @@ final class MessageFields {
         return BitSet.valueOf(in.bytes(requireAtMost(max / Byte.SIZE, in.count(1), "bytes")));
     }
 
-    /** Split leaves have a wider form, and so need a kind of message of their own. */
+    /**
+     * Split Merkle tree leaves have a wider encoding, and therefore need their own message kinds.
+     */
     static void putLeaves(Output out, LeafSpan leaves) {
         if (leaves.splits() == 0) {
             out.u16(leaves.first());
@@ -197,16 +197,17 @@ final class MessageFields {
 
     static int requireAtMost(int max, int number, String fieldName) throws MalformedException {
         if (number > max) {
-            throw new MalformedException(number + " where there are " + max + " " + fieldName);
+            throw new MalformedException(
+                    fieldName + ": " + number + " exceeds the maximum of " + max);
         }
         return number;
     }
 
-    /** A number that is never negative. */
+    /** Reads a non-negative 32-bit number. */
     static int readNonNegativeInt(Input in) throws MalformedException {
         int count = in.u32();
         if (count < 0) {
-            throw new MalformedException("a count of " + Integer.toUnsignedLong(count));
+            throw new MalformedException("count out of range: " + Integer.toUnsignedLong(count));
         }
         return count;
     }
@@ -221,7 +222,10 @@ final class MessageFields {
         }
     }
 
-    /** Reads such a time. One before 1970 or after 9999 counts as none. */
+    /**
+     * Reads a time that {@link #putTimes} wrote. Returns {@link Value#NO_TIME} if it is omitted,
+     * before 1970 or after 9999.
+     */
     static long readTime(Input in) throws MalformedException {
         long millis = in.remaining() < Long.BYTES ? Value.NO_TIME : in.u64();
         return millis < 0 || millis > Value.MAX_EXPIRY_MILLIS ? Value.NO_TIME : millis;

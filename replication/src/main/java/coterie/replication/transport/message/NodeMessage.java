@@ -4,7 +4,7 @@ package coterie.replication.transport.message;
 public sealed interface NodeMessage extends Message
         permits Gossip, ConsensusMessage, RingReport, LeaseGrant, RollbackMessage {
 
-    /** None: what is an answer says itself to what. */
+    /** Unused by default, because the body of a reply identifies its request. */
     @Override
     default long id() {
         return 0;

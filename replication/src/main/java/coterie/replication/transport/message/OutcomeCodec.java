@@ -20,9 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Encodes and decodes a write's outcome, which the coordinator returns to the node that forwarded
  * the write.
  */
-@SuppressWarnings(
-        "EnumOrdinal") // the enums promise to be appended to only, and a golden test holds them to
-// it
+@SuppressWarnings("EnumOrdinal") // the enums are append-only, which a golden test enforces
 final class OutcomeCodec {
 
     private static final int WRITTEN = 0;
@@ -36,7 +34,7 @@ final class OutcomeCodec {
     private static final int NOT_READY = 8;
     private static final int UNKNOWN_MEMBER = 9;
 
-    /** Written where the last write wins. */
+    /** A successful write to a last-write-wins bucket. */
     private static final int WRITTEN_WITH_TIMESTAMP = 10;
 
     private static final int NO_LEASE = 11;
@@ -155,7 +153,7 @@ final class OutcomeCodec {
         return new Target(node, isFallback ? MessageFields.readNode(in) : null);
     }
 
-    /** The outcome, or null where it is one of a newer version. */
+    /** Returns null for an outcome that only a newer version knows. */
     static @Nullable WriteOutcome decode(Input in) throws MalformedException {
         return switch (in.u8()) {
             case WRITTEN -> readWritten(null, in);
@@ -216,7 +214,7 @@ final class OutcomeCodec {
         return new Failure.QuorumNotMet(required, received, reports, outcome);
     }
 
-    /* What a newer version names and this one does not know is taken for the case that promises least. */
+    /* An unknown ordinal from a newer version maps to the value with the weakest guarantee. */
 
     private static Failure.Outcome outcome(int ordinal) {
         return ordinal < OUTCOMES.size() ? OUTCOMES.get(ordinal) : Failure.Outcome.UNKNOWN;

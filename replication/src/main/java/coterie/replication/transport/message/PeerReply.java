@@ -22,7 +22,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The reply to the {@link PeerRequest} with the same id. */
-@SuppressWarnings("EnumOrdinal") // the enum promises to be appended to only, and a test holds it
+@SuppressWarnings("EnumOrdinal") // the enum is append-only, which a test enforces
 public sealed interface PeerReply extends Message
         permits PeerReply.TraceSteps,
                 PeerReply.ReadReply,
@@ -43,8 +43,8 @@ public sealed interface PeerReply extends Message
      * The replica's record of a key.
      *
      * @param verified whether a strict read may count this reply
-     * @param matchesDigest whether it holds what {@link PeerRequest.Read#knownDigest} stands for;
-     *     the record is left empty then
+     * @param matchesDigest whether the record matches {@link PeerRequest.Read#knownDigest}, in
+     *     which case an empty record is sent instead
      */
     record ReadReply(
             long id, Epoch epoch, ReplicatedRecord record, boolean verified, boolean matchesDigest)
@@ -54,12 +54,12 @@ public sealed interface PeerReply extends Message
         private static final int VERIFIED = 1;
         private static final int MATCHES_DIGEST = 2;
 
-        /** One with the record. */
+        /** Creates a reply that includes the record. */
         public ReadReply(long id, Epoch epoch, ReplicatedRecord record, boolean verified) {
             this(id, epoch, record, verified, false);
         }
 
-        /** The same for whoever has the record. */
+        /** Returns a copy without the record, for a requester that already has it. */
         public ReadReply asDigestMatch() {
             return new ReadReply(id, epoch, new ReplicatedRecord(Siblings.NONE, 0), verified, true);
         }
@@ -107,7 +107,7 @@ public sealed interface PeerReply extends Message
     /**
      * The hint is durable at the replica.
      *
-     * @param pauseMillis how long the sender is to wait before it sends the next one
+     * @param pauseMillis how long the sender must wait before it sends the next hint
      */
     record HintDelivered(long id, Epoch epoch, int pauseMillis) implements PeerReply {
 
@@ -143,7 +143,7 @@ public sealed interface PeerReply extends Message
             OutcomeCodec.encode(outcome, out);
         }
 
-        /** Null where the outcome is one of a newer version. */
+        /** Returns null for an outcome that only a newer version knows. */
         static @Nullable ForwardReply decode(long id, Epoch epoch, Input in)
                 throws MalformedException {
             WriteOutcome outcome = OutcomeCodec.decode(in);
@@ -154,10 +154,11 @@ public sealed interface PeerReply extends Message
     /**
      * Live keys in byte order.
      *
-     * @param resumeAfter where the next step begins, or null at the end of the partition
-     * @param complete whether the replica still knows all that it was ever told of them
+     * @param resumeAfter the key after which the next page begins, or null at the end of the
+     *     partition
+     * @param complete false if the replica may have lost writes to these keys
      */
-    @SuppressWarnings("ArrayRecordComponent") // a message, compared by nobody
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Keys(
             long id,
             Epoch epoch,
@@ -170,12 +171,12 @@ public sealed interface PeerReply extends Message
 
         private static final int WITH_RESUME = 1;
 
-        /** Some may be missing. Nodes of 1.0 neither say nor hear it. */
+        /** Keys may be missing. Older nodes neither set nor read this flag. */
         private static final int INCOMPLETE = 2;
 
         private static final int MIN_KEY_BYTES = 2;
 
-        /** Those of a replica that has forgotten nothing. */
+        /** Creates the reply of a replica that has lost no data. */
         public Keys(long id, Epoch epoch, List<byte[]> keys, byte @Nullable [] resumeAfter) {
             this(id, epoch, keys, resumeAfter, true);
         }
@@ -214,7 +215,6 @@ public sealed interface PeerReply extends Message
      * The first keys of a range on one replica, in the requested order.
      *
      * @param hasMore whether the range has keys after the last row
-     * @param countsForQuorum whether the page counts towards the quorum
      */
     record RangePage(
             long id, Epoch epoch, List<RangeRow> rows, boolean hasMore, boolean countsForQuorum)
@@ -257,7 +257,10 @@ public sealed interface PeerReply extends Message
         }
     }
 
-    /** Acknowledges a probe of a shard. */
+    /**
+     * An empty acknowledgement. It shows that a probed shard is alive, or ends a long poll for
+     * changes.
+     */
     record Ack(long id, Epoch epoch) implements PeerReply {
 
         static final int KIND = 0x8A;
@@ -318,28 +321,30 @@ public sealed interface PeerReply extends Message
         NOT_READY,
         /** A queue is full. */
         OVERLOADED,
-        /** Disk or map is full. */
+        /** The disk or LMDB's memory map is full. */
         FULL,
-        /** The request's time had passed. */
+        /** The request's deadline had passed. */
         EXPIRED,
         /** The node's disk failed; whether the siblings are kept is unknown. */
         STORAGE_FAILED,
         /**
-         * The request does not make sense to the receiver: another partition count, a partition it
-         * does not hold.
+         * The request does not fit the receiver, for example because of a different partition count
+         * or a partition that it does not hold.
          */
         MISDIRECTED,
-        /** The sender goes by another ring. */
+        /** The sender has a different ring epoch. */
         OTHER_EPOCH;
 
         private static final List<Reason> ALL = List.of(values());
 
-        /** A reason of a newer version might mean anything, and this one promises the least. */
+        /**
+         * An unknown ordinal from a newer version maps to the reason with the weakest guarantee.
+         */
         static Reason of(int ordinal) {
             return ordinal < ALL.size() ? ALL.get(ordinal) : STORAGE_FAILED;
         }
 
-        /** Why an update that did not become durable did not. */
+        /** The reason to report for an update that did not become durable. */
         public static Reason of(UpdateOutcome outcome) {
             return switch (outcome) {
                 case UpdateOutcome.Durable _,
@@ -357,7 +362,7 @@ public sealed interface PeerReply extends Message
             };
         }
 
-        /** What it says of the replica that gave it. */
+        /** The state to record for a replica that rejected a request with this reason. */
         public ReplicaState toReplicaState() {
             return switch (this) {
                 case OVERLOADED -> ReplicaState.OVERLOADED;
@@ -472,7 +477,7 @@ public sealed interface PeerReply extends Message
         }
     }
 
-    /** A stamp for each key of the request. */
+    /** The version stamp of each key in the request. */
     record StampsReply(long id, Epoch epoch, List<Stamp> stamps) implements PeerReply {
         static final int KIND = 0xD1;
 

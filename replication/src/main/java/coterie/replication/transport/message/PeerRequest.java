@@ -28,18 +28,23 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
                 RegisterRequest,
                 RepairRequest {
 
-    /** The type of its reply. */
     Class<R> replyType();
 
     /** The partition whose shard serves it. */
     PartitionId partition(Partitioner partitioner);
 
-    /** Whether a node at any epoch takes it. Otherwise the epochs must be equal or adjacent. */
+    /**
+     * Whether the receiver accepts the request regardless of epochs. Otherwise the two nodes'
+     * epochs must be equal or adjacent.
+     */
     default boolean acceptsAnyEpoch() {
         return false;
     }
 
-    /** The node that it stores a record for, which must be a replica; null if it stores none. */
+    /**
+     * The node for which the request stores a record, which must be a replica, or null if it stores
+     * no record.
+     */
     default @Nullable NodeId targetReplica(NodeId receiver) {
         return null;
     }
@@ -48,24 +53,28 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         return ResponseTiming.DELAYED;
     }
 
-    /** What the time until the reply says about the peer. */
+    /** How a request's response time may be interpreted. */
     enum ResponseTiming {
-        /** It waits for nothing, so it measures how near the peer is. */
+        /** The peer replies without waiting, so the response time measures its latency. */
         IMMEDIATE,
-        /** It waits at most for the peer's disk, so a long silence makes the peer suspect. */
+        /** The peer waits at most for its disk, so a long delay suggests that it has failed. */
         PROMPT,
-        /** It waits for other nodes or for the background budget. */
+        /**
+         * The peer may wait for other nodes or be throttled, so a delay does not indicate a
+         * failure.
+         */
         DELAYED
     }
 
     /**
-     * Asks what a replica holds under the key. Answered by {@link PeerReply.ReadReply}.
+     * Requests a replica's record of the key. The reply is {@link PeerReply.ReadReply}.
      *
-     * @param n the N of the read, and
-     * @param r its R: the receiver says whether its reply counts towards them
-     * @param withHints whether what it keeps for other members counts, too
-     * @param knownDigest the digest of a record that the sender has, and need not be sent; null for
-     *     none
+     * @param n the read's N
+     * @param r the read's R; the receiver uses N and R to decide whether its reply counts towards
+     *     the quorum
+     * @param withHints whether to include the hints that the receiver stores for other members
+     * @param knownDigest the digest of a record that the sender already has, so that the reply can
+     *     omit it; or null
      */
     record Read(
             long id,
@@ -81,13 +90,14 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         private static final int WITH_HINTS = 1;
         private static final int WITH_KNOWN_DIGEST = 2;
 
-        /** One that asks for the record in any case. */
+        /** Creates a read whose reply always includes the record. */
         public Read(long id, Epoch epoch, Key key, int n, int r, boolean withHints) {
             this(id, epoch, key, n, r, withHints, null);
         }
 
         /**
-         * One for which the receiver counts only if it knows all that any node may have told it.
+         * Creates a read whose reply counts as verified only if the receiver has every write that
+         * any node may have sent it.
          */
         public static Read requiringFullVerification(long id, Epoch epoch, Key key) {
             return new Read(
@@ -147,9 +157,10 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
     }
 
     /**
-     * Asks for the next live keys of a bucket in one partition. Answered by {@link PeerReply.Keys}.
+     * Requests the next live keys of a bucket in one partition. The reply is {@link
+     * PeerReply.Keys}.
      */
-    @SuppressWarnings("ArrayRecordComponent") // a message, compared by nobody
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record ListKeys(
             long id,
             Epoch epoch,
@@ -240,8 +251,8 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
     }
 
     /**
-     * Checks that the shard that owns the partition is alive. Answered immediately by {@link
-     * PeerReply.Ack}. An older node rejects it, which proves the same.
+     * Checks that the shard that owns the partition is alive. It replies immediately with {@link
+     * PeerReply.Ack}. An older node rejects the request, which also proves that it is alive.
      */
     record Probe(long id, Epoch epoch, PartitionId partition)
             implements PeerRequest<PeerReply.Ack> {

@@ -7,12 +7,14 @@ import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 
 /**
- * What a replica is asked for in a range read: the first keys of a range, including deleted ones.
+ * The parameters of a range read on one replica, which returns the first keys of the range,
+ * including deleted ones.
  *
  * @param withValues whether to send values as well as stamps
  * @param maxBytes the size of the stored rows at which the page ends
- * @param n the N of the read, and
- * @param r its R: the receiver says whether its reply counts towards them
+ * @param n the read's N
+ * @param r the read's R; the receiver uses N and R to decide whether its reply counts towards the
+ *     quorum
  */
 public record RangeFetch(
         KeyRange keys,

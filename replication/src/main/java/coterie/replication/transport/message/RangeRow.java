@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One replica's state of one key in a range read.
  *
- * @param stamp equal on replicas with equal states; null if the key must be read alone
+ * @param stamp equal on replicas with equal states; null if the key needs a single-key read
  * @param siblings an ordinary key's record, if values were requested
  * @param strongValue a strong key's value, if it has one and values were requested
  */
@@ -34,16 +34,18 @@ public record RangeRow(
 
     public RangeRow {
         if (key.length < 1 || key.length > Key.MAX_KEY_BYTES) {
-            throw new IllegalArgumentException("a key of " + key.length + " bytes");
+            throw new IllegalArgumentException("invalid key length: " + key.length + " bytes");
         }
     }
 
-    /** A key whose state on this replica cannot be used without a read of its own. */
+    /**
+     * Creates the row of a key whose state on this replica is unusable without a single-key read.
+     */
     public static RangeRow requiringSingleKeyRead(Key key) {
         return new RangeRow(key.bytes(), null, null, null);
     }
 
-    /** The approximate memory that it holds. */
+    /** The approximate size of this row on the heap. */
     public long heapBytes() {
         return key.length
                 + (siblings == null ? 0 : siblings.heapBytes())
@@ -83,6 +85,6 @@ public record RangeRow(
         if (VersionCodec.decodeValue(in) instanceof Content content) {
             return new StrongOutcome.Found(version, content);
         }
-        throw new MalformedException("a tombstone as a strong key's value");
+        throw new MalformedException("expected a strong key's value, but got a tombstone");
     }
 }

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 public sealed interface RegisterReply extends PeerReply {
 
     /**
-     * An acceptor's response.
+     * An acceptor's reply.
      *
-     * @param ageNanos how long it has held the version of a lock that it reports, or 0
+     * @param ageNanos for a lock, how long the acceptor has held the reported version; otherwise 0
      */
     record AcceptorResponse(long id, Epoch epoch, AcceptorReply result, long ageNanos)
             implements RegisterReply {
@@ -45,7 +45,7 @@ public sealed interface RegisterReply extends PeerReply {
             }
         }
 
-        /** Null where the answer is one of a newer version. */
+        /** Returns null for a reply that only a newer version knows. */
         static @Nullable AcceptorResponse decode(long id, Epoch epoch, Input in)
                 throws MalformedException {
             AcceptorReply reply = AcceptorMessageCodec.decodeReply(in);
@@ -74,7 +74,7 @@ public sealed interface RegisterReply extends PeerReply {
             StrongCodec.encode(out, outcome);
         }
 
-        /** Null where the outcome is one of a newer version. */
+        /** Returns null for an outcome that only a newer version knows. */
         static @Nullable ProposeReply decode(long id, Epoch epoch, Input in)
                 throws MalformedException {
             StrongOutcome outcome = StrongCodec.decodeOutcome(in);
@@ -83,16 +83,16 @@ public sealed interface RegisterReply extends PeerReply {
     }
 
     /**
-     * A page of what a replica holds.
+     * A page of a replica's registers.
      *
-     * @param resumeAfter where the next page begins, or null after the last one
+     * @param resumeAfter the key after which the next page begins, or null on the last page
      */
     record Registers(long id, Epoch epoch, List<RegisterCopy> registers, @Nullable Key resumeAfter)
             implements RegisterReply {
 
         static final int KIND = 0xB2;
 
-        /** A bucket, a key, a ballot and a state. */
+        /** The minimum encoded size of a bucket, a key, a ballot and a state. */
         private static final int MIN_ENTRY_BYTES = 4 + 2 * (2 + Long.BYTES) + 4;
 
         public Registers {
@@ -137,9 +137,9 @@ public sealed interface RegisterReply extends PeerReply {
     }
 
     /**
-     * What registers a replica holds, in the byte order of their keys.
+     * A page of a replica's strong keys, in byte order.
      *
-     * @param hasMore whether there are others behind the last one
+     * @param hasMore whether more keys follow the last entry
      */
     record Listed(long id, Epoch epoch, List<Entry> entries, boolean hasMore)
             implements RegisterReply {
@@ -149,26 +149,26 @@ public sealed interface RegisterReply extends PeerReply {
         private static final int HAS_MORE = 1;
         private static final int PRESENT = 1;
 
-        /** A key, flags and a ballot. */
+        /** The minimum encoded size of a key, flags and a ballot. */
         private static final int MIN_ENTRY_BYTES = 2 + 1 + 2 + Long.BYTES;
 
         /**
-         * @throws IllegalArgumentException where more is to follow nothing
+         * @throws IllegalArgumentException if the page is empty but not the last
          */
         public Listed {
             entries = List.copyOf(entries);
             if (hasMore && entries.isEmpty()) {
-                throw new IllegalArgumentException("more registers, but behind none");
+                throw new IllegalArgumentException("an empty page must be the last");
             }
         }
 
         /**
-         * One of them.
+         * One listed key.
          *
-         * @param ballot of its state
-         * @param isPresent whether there is a value
+         * @param ballot the ballot of the key's state
+         * @param isPresent whether the key has a value
          */
-        @SuppressWarnings("ArrayRecordComponent") // part of a message, compared by nobody
+        @SuppressWarnings("ArrayRecordComponent") // never compared
         public record Entry(byte[] key, Ballot ballot, boolean isPresent) {}
 
         @Override

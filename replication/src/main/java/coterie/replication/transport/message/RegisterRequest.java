@@ -24,19 +24,21 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface RegisterRequest<R extends RegisterReply> extends PeerRequest<R> {
 
-    /** The most registers of one {@link Fetch}, {@link Compare} or {@link ListRegisters}. */
+    /**
+     * The maximum number of registers per {@link Fetch}, {@link Compare} or {@link ListRegisters}.
+     */
     int MAX_REGISTERS = 512;
 
-    /** After so many bytes of values such a page ends, but for its first register. */
+    /** A page ends at this many bytes of values, but always includes its first register. */
     int MAX_PAGE_BYTES = 512 << 10;
 
-    /** The role that serves it compares the epochs itself. */
+    /** The request's handler compares the epochs itself. */
     @Override
     default boolean acceptsAnyEpoch() {
         return true;
     }
 
-    /** A request to an acceptor. Answered by {@link RegisterReply.AcceptorResponse}. */
+    /** A request to an acceptor. The reply is {@link RegisterReply.AcceptorResponse}. */
     record AcceptorCall(long id, Epoch epoch, Key key, AcceptorRequest request, int timeoutMillis)
             implements RegisterRequest<RegisterReply.AcceptorResponse> {
 
@@ -80,12 +82,12 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
     }
 
     /**
-     * Hands a client's request to the node that proposes the key's changes. Answered by {@link
-     * RegisterReply.ProposeReply}; a duplicate, known by sender and id, gets the first one's
-     * answer.
+     * Forwards a client's request to the key's proposer. The reply is {@link
+     * RegisterReply.ProposeReply}. A duplicated write, recognised by sender and id, gets the reply
+     * of the original.
      *
-     * @param action null for a read that could not be answered without a round
-     * @param fencingToken the lock's token with which the client came, or null
+     * @param action a write, or a read that needs a Paxos round
+     * @param fencingToken the client's fencing token, or null
      */
     record Propose(
             long id,
@@ -142,13 +144,13 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
     }
 
     /**
-     * Requests the next page of a partition's registers, for a replica that has yet to learn the
-     * chosen values. Answered by {@link RegisterReply.Registers}, or rejected by a replica that is
-     * itself incomplete.
+     * Requests the next page of a partition's registers, for a replica that is catching up. The
+     * reply is {@link RegisterReply.Registers}, or a rejection if the receiver is itself
+     * incomplete.
      *
-     * @param after the last key of the page before, or null
+     * @param after the last key of the previous page, or null
      * @param isSalvaging whether incomplete data is acceptable, because an operator has accepted a
-     *     loss
+     *     data loss
      */
     record Fetch(
             long id, Epoch epoch, PartitionId partition, @Nullable Key after, boolean isSalvaging)
@@ -189,8 +191,8 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
     }
 
     /**
-     * Requests the next registers of a bucket in one partition, with or without a value, in key
-     * byte order. Answered by {@link RegisterReply.Listed}, or rejected by an incomplete replica.
+     * Requests the next keys of a bucket in one partition, including deleted ones, in byte order.
+     * The reply is {@link RegisterReply.Listed}, or a rejection if the receiver is incomplete.
      *
      * @param keys the range, as for ordinary keys
      */
@@ -236,9 +238,10 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
     }
 
     /**
-     * Tells a replica which ballots the sender holds. Answered by {@link RegisterReply.StaleKeys}.
+     * Asks a replica on which keys it is behind the sender. The reply is {@link
+     * RegisterReply.StaleKeys}.
      *
-     * @param ballots of the states of some keys of the partition
+     * @param ballots the ballot of the sender's state for each key to compare
      */
     record Compare(long id, Epoch epoch, PartitionId partition, SortedMap<Key, Ballot> ballots)
             implements RegisterRequest<RegisterReply.StaleKeys> {

@@ -23,10 +23,10 @@ public sealed interface RepairReply extends PeerReply {
     /**
      * A node of a Merkle tree.
      *
-     * @param trusted whether the trees of the partition are known to be those of the records; where
-     *     they are not, the digests say nothing
+     * @param trusted whether the partition's trees are known to match its records; if not, the
+     *     digests are meaningless
      * @param digest the digest of all records under the node
-     * @param children those of its children, from the left; none for a leaf
+     * @param children the digests of its children, from left to right; empty for a leaf
      */
     record TreeDigests(
             long id,
@@ -57,7 +57,7 @@ public sealed interface RepairReply extends PeerReply {
             VersionDigest digest = MessageFields.readDigest(in);
             int count = in.count(2 * Long.BYTES);
             if (count != 0 && count != TreeShape.FAN_OUT && count != TreeShape.SPLIT_FAN_OUT) {
-                throw new MalformedException("a node with " + count + " children");
+                throw new MalformedException("invalid child count of a Merkle tree node: " + count);
             }
             List<VersionDigest> children = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
@@ -68,10 +68,11 @@ public sealed interface RepairReply extends PeerReply {
     }
 
     /**
-     * Versions of keys.
+     * A page of keys with their version digests.
      *
-     * @param versions in the order of records; a record that cannot be read is left out
-     * @param resumeAfter where the next page begins, or null at the end of the leaves
+     * @param versions in storage order, omitting unreadable records
+     * @param resumeAfter the key after which the next page begins, or null at the end of the
+     *     requested leaves
      */
     record Versions(long id, Epoch epoch, List<ExpectedVersion> versions, @Nullable Key resumeAfter)
             implements RepairReply {
@@ -112,7 +113,7 @@ public sealed interface RepairReply extends PeerReply {
     }
 
     /**
-     * The peer's response to a phase of a tombstone purge.
+     * The peer's reply to a phase of a tombstone purge.
      *
      * @param indexes the indexes, in the request, of the entries that it agrees to purge or has
      *     purged
@@ -145,9 +146,6 @@ public sealed interface RepairReply extends PeerReply {
             }
         }
 
-        /**
-         * @param hasContexts whether it is of the kind that brings contexts
-         */
         static Collected decode(long id, Epoch epoch, Input in, boolean hasContexts)
                 throws MalformedException {
             BitSet indexes = MessageFields.readIndexes(in, RepairRequest.MAX_TOMBSTONES);
@@ -161,7 +159,10 @@ public sealed interface RepairReply extends PeerReply {
         }
     }
 
-    /** Whether the replica has been compared with all others since then. */
+    /**
+     * Whether the replica has completed anti-entropy repair with all other replicas within the
+     * requested period.
+     */
     record Verified(long id, Epoch epoch, boolean isVerified) implements RepairReply {
 
         static final int KIND = 0x94;
@@ -183,17 +184,21 @@ public sealed interface RepairReply extends PeerReply {
     }
 
     /**
-     * Records of a partition.
+     * A page of a partition's records.
      *
-     * @param records in their order
-     * @param resumeAfter where the next page begins, or null at the end of the partition
+     * @param records in storage order
+     * @param resumeAfter the key after which the next page begins, or null at the end of the
+     *     partition
      */
     record Records(long id, Epoch epoch, List<RecordCopy> records, @Nullable Key resumeAfter)
             implements RepairReply {
 
         static final int KIND = 0x95;
 
-        /** A bucket, a key, the copies and no siblings. */
+        /**
+         * The minimum encoded size of a bucket, a key, a replica count and an empty set of
+         * siblings.
+         */
         private static final int MIN_RECORD_BYTES = 4 + 1 + 4;
 
         @Override
@@ -233,9 +238,9 @@ public sealed interface RepairReply extends PeerReply {
     record RecordCopy(Key key, ReplicatedRecord record) {}
 
     /**
-     * Which versions a replica does not hold.
+     * The requested versions that the replica does not hold.
      *
-     * @param indexes their places in the request
+     * @param indexes their indexes in the request
      */
     record Missing(long id, Epoch epoch, BitSet indexes) implements RepairReply {
 
@@ -257,7 +262,10 @@ public sealed interface RepairReply extends PeerReply {
         }
     }
 
-    /** The totals of a map that the replica agrees to fold. */
+    /**
+     * The partial totals of a map's counters that the replica agrees to fold (add up, because they
+     * can no longer change).
+     */
     record Totals(long id, Epoch epoch, List<CounterSubtotalVersion> totals)
             implements RepairReply {
 

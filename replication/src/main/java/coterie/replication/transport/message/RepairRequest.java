@@ -23,25 +23,24 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> the reply
  */
-@SuppressWarnings("EnumOrdinal") // the enum promises to be appended to only, and a test holds it
+@SuppressWarnings("EnumOrdinal") // the enum is append-only, which a test enforces
 public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest<R> {
 
-    /** The most entries of one page of {@link LeafVersions}. */
+    /** The maximum page size of {@link LeafVersions}. */
     int MAX_VERSIONS = 512;
 
-    /** The most entries of one page of {@link FetchRecords}. */
+    /** The maximum page size of {@link FetchRecords}. */
     int MAX_RECORDS = 512;
 
     /**
-     * After so many bytes of values such a page ends, but for its first record, which it brings
-     * whatever its size: the largest object fits a frame.
+     * A page of records ends at this many bytes of values. It always includes its first record,
+     * because even the largest record fits in a frame.
      */
     int MAX_PAGE_BYTES = 512 << 10;
 
-    /** The most tombstones of one {@link CollectTombstones}. */
+    /** The maximum number of tombstones per {@link CollectTombstones}. */
     int MAX_TOMBSTONES = 256;
 
-    /** The partition that the two have in common. */
     PartitionId partition();
 
     @Override
@@ -49,19 +48,19 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
         return partition();
     }
 
-    /** The role that serves it compares the epochs itself. */
+    /** The request's handler compares the epochs itself. */
     @Override
     default boolean acceptsAnyEpoch() {
         return true;
     }
 
     /**
-     * Asks for a node of a Merkle tree and its children. Answered by {@link
+     * Requests a node of a Merkle tree and its children. The reply is {@link
      * RepairReply.TreeDigests}.
      *
-     * @param minReplicaCount only records of which at least so many copies are kept
-     * @param level from 0, the root
-     * @param index from the left of the level
+     * @param minReplicaCount includes only records whose N is at least this
+     * @param level 0 for the root
+     * @param index the node's position in its level, from the left
      */
     record TreeNode(
             long id, Epoch epoch, PartitionId partition, int minReplicaCount, int level, int index)
@@ -115,12 +114,12 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
     }
 
     /**
-     * Asks which versions of which keys stand under some neighbouring leaves. Answered by {@link
+     * Requests the keys and versions under a range of Merkle tree leaves. The reply is {@link
      * RepairReply.Versions}.
      *
-     * @param minReplicaCount only records of which at least so many copies are kept
-     * @param after the key at which the last page ended, or null to begin
-     * @param pageSize the most entries of the page, 1 to {@value #MAX_VERSIONS}
+     * @param minReplicaCount includes only records whose N is at least this
+     * @param after the last key of the previous page, or null for the first page
+     * @param pageSize the page size, 1 to {@value #MAX_VERSIONS}
      */
     record LeafVersions(
             long id,
@@ -161,7 +160,7 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
             LeafSpan leaves = MessageFields.readLeaves(in, areSplit);
             int pageSize = MessageFields.requireAtMost(MAX_VERSIONS, in.u16(), "entries");
             if (pageSize == 0) {
-                throw new MalformedException("a page of no entries");
+                throw new MalformedException("page size must be positive");
             }
             Key after = MessageFields.readOptionalKey(in);
             return new LeafVersions(id, epoch, partition, minReplicaCount, leaves, after, pageSize);
@@ -169,7 +168,7 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
     }
 
     /**
-     * Asks the peer to recompute tree leaves that do not match its records. Answered by {@link
+     * Asks the peer to recompute tree leaves that do not match its records. The reply is {@link
      * RepairReply.Rehashed}.
      */
     record RehashLeaves(long id, Epoch epoch, PartitionId partition, LeafSpan leaves)
@@ -204,11 +203,10 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
 
     /**
      * Runs one phase of purging records that hold only tombstones, and of pruning the contexts of
-     * other records. Answered by {@link RepairReply.Collected}.
+     * other records. The reply is {@link RepairReply.Collected}.
      *
-     * @param phase the phase to run
-     * @param after the key after which the peer finds the first of them among its own
-     * @param tombstones in the order of records, 1 to {@value #MAX_TOMBSTONES}
+     * @param after the key after which the peer starts scanning for these records, or null
+     * @param tombstones 1 to {@value #MAX_TOMBSTONES} entries, in storage order
      */
     record CollectTombstones(
             long id,
@@ -221,7 +219,10 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
 
         static final int KIND = 0x13;
 
-        /** A kind of its own, so that a node that cannot shorten contexts says so. */
+        /**
+         * A separate kind, so that a node that cannot prune contexts rejects the request as
+         * unsupported.
+         */
         static final int KIND_WITH_CONTEXTS = 0x17;
 
         private static final List<Phase> PHASES = List.of(Phase.values());
@@ -252,9 +253,6 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
             return tombstones.stream().anyMatch(Purge::isContextPruning);
         }
 
-        /**
-         * @param hasContexts whether it is of the kind that brings contexts
-         */
         static CollectTombstones decode(long id, Epoch epoch, Input in, boolean hasContexts)
                 throws MalformedException {
             PartitionId partition = MessageFields.readPartition(in);
@@ -275,12 +273,12 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
     }
 
     /**
-     * Asks whether a replica has been compared with every other one since a hint for it was given
-     * up, and has it begin what is missing. Answered by {@link RepairReply.Verified}. Any member
-     * may ask.
+     * Asks whether a replica has completed anti-entropy repair with every other replica since a
+     * hint for it was discarded, and makes it start the missing repair sessions. Any member may
+     * send it. The reply is {@link RepairReply.Verified}.
      *
-     * @param withinMillis how long ago the comparisons may have begun, by the replica's own clock,
-     *     at least 0
+     * @param withinMillis how long ago the sessions may have started, by the replica's clock; not
+     *     negative
      */
     record VerifiedWithAll(long id, Epoch epoch, PartitionId partition, int withinMillis)
             implements RepairRequest<RepairReply.Verified> {
@@ -310,12 +308,12 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
     }
 
     /**
-     * Asks an old replica for the records of a partition that a new one lacks, in the order of
-     * records. Answered by {@link RepairReply.Records}.
+     * Requests a page of a partition's records from an old replica for a new one, in storage order.
+     * The reply is {@link RepairReply.Records}.
      *
-     * @param minReplicaCount only records of which at least so many copies are kept
-     * @param maxReplicaCount and at most so many
-     * @param after the key at which the last page ended, or null to begin
+     * @param minReplicaCount includes only records whose N is at least this
+     * @param maxReplicaCount includes only records whose N is at most this
+     * @param after the last key of the previous page, or null for the first page
      */
     record FetchRecords(
             long id,
@@ -352,7 +350,10 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
             int maxReplicaCount = MessageFields.readReplicaCount(in);
             if (maxReplicaCount < minReplicaCount) {
                 throw new MalformedException(
-                        minReplicaCount + " to " + maxReplicaCount + " copies");
+                        "invalid replica count range: "
+                                + minReplicaCount
+                                + " to "
+                                + maxReplicaCount);
             }
             Key after = MessageFields.readOptionalKey(in);
             return new FetchRecords(id, epoch, partition, minReplicaCount, maxReplicaCount, after);
@@ -360,8 +361,8 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
     }
 
     /**
-     * Asks which of these versions a replica does not hold, just so and durably. Answered by {@link
-     * RepairReply.Missing}. Any member may ask.
+     * Asks which of these exact versions a replica has not durably stored. Any member may send it.
+     * The reply is {@link RepairReply.Missing}.
      *
      * @param versions at most {@value #MAX_VERSIONS}
      */
@@ -395,16 +396,17 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
 
     /** The two phases of a purge. The ordinals go over the wire: append only. */
     enum Phase {
-        /** Does the peer hold just these, and may they go for all that it knows? */
+        /** Asks whether the peer holds exactly these versions, and considers them safe to purge. */
         AGREE,
-        /** All primaries have agreed: they are to go. */
+        /** Purges the entries, after all primaries have agreed. */
         DROP
     }
 
     /**
-     * Asks which totals of a map may be folded ({@code AGREE}), or has them listed again ({@code
-     * DROP}). Answered by {@link RepairReply.Totals}, and rejected while the replica lacks its
-     * proof.
+     * Coordinates folding: adding up the partial totals of a map's counters that can no longer
+     * change. {@code AGREE} asks which totals may be folded, and is rejected until the replica has
+     * established that folding is safe. {@code DROP} makes the replica refresh its list of
+     * candidates. The reply is {@link RepairReply.Totals}.
      */
     record FoldTotals(long id, Epoch epoch, PartitionId partition, Phase phase, Key key)
             implements RepairRequest<RepairReply.Totals> {

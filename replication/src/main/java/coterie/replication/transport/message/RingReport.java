@@ -23,12 +23,12 @@ public record RingReport(
 
     static final int KIND = 0xA1;
 
-    /** A report without a clock. */
+    /** Creates a report without clock readings. */
     public RingReport(long reportNumber, TransferStatus transfers) {
         this(reportNumber, transfers, Value.NO_TIME, Value.NO_TIME);
     }
 
-    /** The one by which all of the member goes, each request that is in progress among it. */
+    /** The epoch that all of the member's shards and requests in progress have reached. */
     @Override
     public Epoch epoch() {
         return transfers.epoch();

@@ -9,8 +9,8 @@ import coterie.storage.binary.Output;
 public sealed interface RollbackMessage extends NodeMessage {
 
     /**
-     * A starting node's request that a member return, or store, the node's latest run, for rollback
-     * detection. It goes to the first shard, and the response is {@link WitnessReply}.
+     * Asks a member to return, or to store, the sender's latest process run. It goes to the first
+     * shard, and the reply is {@link WitnessReply}.
      *
      * @param runId the random id of the run to store, or 0 for a pure query
      * @param checkpoint the run's progress counter
@@ -45,10 +45,10 @@ public sealed interface RollbackMessage extends NodeMessage {
     }
 
     /**
-     * The response to {@link WitnessRequest}: the requester's latest run that the responder has
-     * stored on disk.
+     * The reply to {@link WitnessRequest}: the requester's latest run that the responder has
+     * recorded.
      *
-     * @param runId the run's id, or 0 if none is stored
+     * @param runId the run's id, or 0 if none is recorded
      * @param checkpoint the run's progress counter
      * @param position as in {@link PositionReport}
      * @param runOrder as in {@link PositionReport}, or 0 if unknown
@@ -86,12 +86,12 @@ public sealed interface RollbackMessage extends NodeMessage {
     }
 
     /**
-     * A report of the sender's storage position, for rollback detection. It precedes replies, and
-     * has no response.
+     * Reports the sender's storage position. It is sent before writes are acknowledged, and has no
+     * reply.
      *
      * @param runId the random id of the sender's current run
      * @param position the sum of its shards' durable commit numbers
-     * @param runOrder the rank of that run among the sender's runs
+     * @param runOrder a number that increases with each of the sender's runs
      */
     record PositionReport(Epoch epoch, long runId, long position, long runOrder)
             implements RollbackMessage {

@@ -20,24 +20,32 @@ import java.util.List;
  *     rumour
  * @param reporter the node that observed the state; for {@link State#ALIVE}, the member itself
  */
-@SuppressWarnings("EnumOrdinal") // the enum promises to be appended to only, and a test holds it
+@SuppressWarnings("EnumOrdinal") // the enum is append-only, which a test enforces
 public record Rumour(NodeId member, State state, long incarnation, NodeId reporter) {
 
-    /** The highest incarnation. At one a nanosecond it lasts for a hundred days. */
+    /**
+     * The highest incarnation. Even at one increment per nanosecond, it takes a hundred days to
+     * reach.
+     */
     public static final long MAX_INCARNATION = (1L << 53) - 1;
 
-    /** From good to bad. The ordinals go over the wire: append only. */
+    /** Ordered from best to worst. The ordinals go over the wire: append only. */
     public enum State {
-        /** It says so itself. */
+        /** The member has announced that it is alive. */
         ALIVE,
-        /** It did not answer somebody, and may still refute that. */
+        /** The member failed to reply to a ping, and can still refute the suspicion. */
         SUSPECT,
-        /** It did not refute it in time. It cannot be reached, but it is a member all the same. */
+        /**
+         * The member did not refute the suspicion in time. It is unreachable, but remains a member.
+         */
         DEAD;
 
         private static final List<State> ALL = List.of(values());
 
-        /** What a newer version says is taken for a doubt, which the member may refute. */
+        /**
+         * An unknown state from a newer version counts as {@link #SUSPECT}, which the member can
+         * refute.
+         */
         static State of(int ordinal) {
             return ordinal < ALL.size() ? ALL.get(ordinal) : SUSPECT;
         }
@@ -46,31 +54,32 @@ public record Rumour(NodeId member, State state, long incarnation, NodeId report
     private static final int MIN_BYTES = 1 + 2 + 1;
 
     /**
-     * @throws IllegalArgumentException where the incarnation is out of range, or an alive one is
-     *     not by its member
+     * @throws IllegalArgumentException if the incarnation is out of range, or the state is {@code
+     *     ALIVE} and the reporter is not the member itself
      */
     public Rumour {
         if (incarnation < 0 || incarnation > MAX_INCARNATION) {
-            throw new IllegalArgumentException("incarnation " + incarnation + " of " + member);
+            throw new IllegalArgumentException(
+                    "incarnation " + incarnation + " of " + member + " is out of range");
         }
         if (state == State.ALIVE && !reporter.equals(member)) {
-            throw new IllegalArgumentException(reporter + " says that " + member + " is alive");
+            throw new IllegalArgumentException(
+                    "only " + member + " may report itself alive, not " + reporter);
         }
     }
 
-    /** A member's own claim. */
+    /** Creates a member's announcement that it is alive. */
     public static Rumour alive(NodeId member, long incarnation) {
         return new Rumour(member, State.ALIVE, incarnation, member);
     }
 
-    /** Whether this one replaces the other one of the same member. */
+    /** Whether this rumour supersedes another rumour about the same member. */
     public boolean isNewerThan(Rumour other) {
         return incarnation != other.incarnation
                 ? incarnation > other.incarnation
                 : state.compareTo(other.state) > 0;
     }
 
-    /** Appends the rumours that a message brings. */
     static void encode(Output out, List<Rumour> rumours) {
         out.varint(rumours.size());
         for (Rumour rumour : rumours) {

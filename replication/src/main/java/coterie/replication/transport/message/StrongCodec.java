@@ -75,7 +75,6 @@ public final class StrongCodec {
         }
     }
 
-    /** Writes a condition. */
     public static void encode(Output out, Condition condition) {
         switch (condition) {
             case Condition.Always _ -> out.u8(ALWAYS);
@@ -98,7 +97,7 @@ public final class StrongCodec {
             case RESOLVE ->
                     new StrongRequest.ResolveIntent(RegisterCodec.decodeVersion(in), in.u8() != 0);
             case INSPECT -> StrongRequest.Inspect.INSPECT;
-            default -> throw new MalformedException("an action of the unknown kind " + kind);
+            default -> throw new MalformedException("unknown action kind: " + kind);
         };
     }
 
@@ -108,7 +107,7 @@ public final class StrongCodec {
             case ALWAYS -> Condition.Always.ALWAYS;
             case IF_ABSENT -> Condition.Absent.ABSENT;
             case IF_UNCHANGED -> new Condition.Unchanged(RegisterCodec.decodeVersion(in));
-            default -> throw new MalformedException("a condition of the unknown kind " + kind);
+            default -> throw new MalformedException("unknown condition kind: " + kind);
         };
     }
 
@@ -120,7 +119,6 @@ public final class StrongCodec {
                 condition, value, id.isEmpty() ? null : id, value.hasExpiry() ? in.text() : "");
     }
 
-    /** Writes an outcome. */
     public static void encode(Output out, StrongOutcome outcome) {
         switch (outcome) {
             case StrongOutcome.Unresolved(RegisterState state, Epoch epoch) -> {
@@ -157,7 +155,7 @@ public final class StrongCodec {
         }
     }
 
-    /** The outcome, or null where it is one of a newer version. */
+    /** Returns null for an outcome that only a newer version knows. */
     public static @Nullable StrongOutcome decodeOutcome(Input in) throws MalformedException {
         return switch (in.u8()) {
             case FOUND -> {
@@ -165,7 +163,7 @@ public final class StrongCodec {
                 if (VersionCodec.decodeValue(in) instanceof Content content) {
                     yield new StrongOutcome.Found(version, content);
                 }
-                throw new MalformedException("a tombstone that was found");
+                throw new MalformedException("FOUND outcome has a tombstone instead of a value");
             }
             case UNRESOLVED ->
                     new StrongOutcome.Unresolved(
@@ -178,7 +176,7 @@ public final class StrongCodec {
             case FENCED -> {
                 FencingToken recordedToken = RegisterCodec.decodeFencingToken(in);
                 if (recordedToken == null) {
-                    throw new MalformedException("a refusal by no lock");
+                    throw new MalformedException("FENCED outcome has no fencing token");
                 }
                 yield new StrongOutcome.Fenced(recordedToken);
             }

@@ -31,7 +31,7 @@ public record TransferStatus(
         long bytesFetched,
         List<RunningTransfer> running) {
 
-    /** The most transfers of a shard, or of a node, that are told of. */
+    /** The maximum number of running transfers that a shard or a node reports. */
     public static final int MAX_LISTED_TRANSFERS = 16;
 
     private static final int MIN_RUNNING_BYTES = 8;
@@ -45,17 +45,17 @@ public record TransferStatus(
      *
      * @param from the source
      * @param to the destination
-     * @param keysTransferred the keys received so far
+     * @param keysTransferred the number of keys that have arrived so far
      * @param keysTotal the total number of keys, as far as it is known
      */
     public record RunningTransfer(
             PartitionId partition, NodeId from, NodeId to, long keysTransferred, long keysTotal) {}
 
     /**
-     * Both together.
+     * Returns the sum of both statuses.
      *
-     * @param other of the same epoch
-     * @param maxRunning so many of what is being fetched are told of at most
+     * @param other a status of the same epoch
+     * @param maxRunning the maximum number of running transfers in the result
      */
     public TransferStatus plus(TransferStatus other, int maxRunning) {
         List<RunningTransfer> combined = new ArrayList<>(running);
@@ -70,7 +70,7 @@ public record TransferStatus(
                 combined.subList(0, Math.min(combined.size(), maxRunning)));
     }
 
-    /** The same with so many more replicas to be made, of which nobody has told. */
+    /** Returns a copy with additional pending fetches that are not listed as running. */
     public TransferStatus plusFetches(int count) {
         return new TransferStatus(
                 epoch,
@@ -82,7 +82,7 @@ public record TransferStatus(
                 running);
     }
 
-    /** The same, where no hints are left to be handed over. */
+    /** Returns a copy without the one pending handover that represents the shard's hints. */
     public TransferStatus withoutHintHandover() {
         return new TransferStatus(
                 epoch,
@@ -94,12 +94,12 @@ public record TransferStatus(
                 running);
     }
 
-    /** Of a shard that has nothing to do. */
+    /** The status of a shard without transfers. */
     public static TransferStatus idle(Epoch epoch) {
         return new TransferStatus(epoch, 0, 0, 0, 0, 0, List.of());
     }
 
-    /** Appends all but the epoch, which the message brings. */
+    /** Omits the epoch, which is in the message header. */
     void encode(Output out) {
         out.u32(fetchesLeft);
         out.u32(handoversLeft);

@@ -37,12 +37,12 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
     }
 
     /**
-     * Asks a replica to merge and keep the record. Answered by {@link PeerReply.Stored} once they
-     * are durable there.
+     * Asks a replica to merge and store the record. It replies with {@link PeerReply.Stored} once
+     * the record is durable.
      *
-     * @param hintFor the primary in whose place the receiver is to keep them as a hint, or null
-     *     where it is a primary itself
-     * @param timeoutMillis after which nobody waits for the answer any more
+     * @param hintFor the primary for which the receiver must store the record as a hint, or null if
+     *     the receiver is a primary itself
+     * @param timeoutMillis how long the sender waits for the reply
      */
     record Replicate(
             long id,
@@ -144,10 +144,10 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
     }
 
     /**
-     * Brings a replica what was kept for it as a hint. Answered by {@link PeerReply.HintDelivered}
-     * once it is durable there.
+     * Delivers a hint to the replica for which it was stored. That replica replies with {@link
+     * PeerReply.HintDelivered} once the record is durable.
      *
-     * @param timeoutMillis after which nobody waits for the answer any more
+     * @param timeoutMillis how long the sender waits for the reply
      */
     record DeliverHint(long id, Epoch epoch, Key key, ReplicatedRecord record, int timeoutMillis)
             implements WriteRequest<PeerReply.HintDelivered> {
@@ -183,13 +183,13 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
     }
 
     /**
-     * Asks a replica to coordinate a client's write. Answered by {@link PeerReply.ForwardReply}; a
-     * duplicate, known by sender and id, gets the first one's answer.
+     * Asks a replica to coordinate a client's write. The reply is {@link PeerReply.ForwardReply}. A
+     * duplicate, recognised by sender and id, gets the reply of the original.
      *
-     * @param context the client's context, or null for none
-     * @param latestMillis the greatest write time that the client has seen, or null for none
-     * @param quorum how many replicas shall hold it, and how many must acknowledge
-     * @param timeoutMillis what is left of the client's time
+     * @param context the client's context, or null
+     * @param latestMillis the latest write timestamp that the client has seen, or null
+     * @param quorum how many replicas store the write, and how many must acknowledge it
+     * @param timeoutMillis the remainder of the client's timeout
      */
     record ForwardWrite(
             long id,
@@ -210,7 +210,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         private static final int SESSION = 8;
         private static final int TRACED = 16;
 
-        /** One whose client was told of no time. */
+        /** Creates an untraced write of a value, without a timestamp from the client. */
         public ForwardWrite(
                 long id,
                 Epoch epoch,

@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
-/** One node whose peers are played by a test. Writes down what it sends and says. */
+/**
+ * The environment of a single gossiping node, whose peers the test simulates. It records sent
+ * messages, events and listener notifications.
+ */
 final class GossipFixture implements GossipPort, GossipListener {
 
     static final long SECOND = 1_000_000_000L;
@@ -27,7 +30,7 @@ final class GossipFixture implements GossipPort, GossipListener {
 
     record Sent(NodeId to, Gossip message) {}
 
-    /** So many nodes: n1, n2 and so on. */
+    /** Returns the node ids n1, n2 and so on. */
     static List<NodeId> nodes(int count) {
         List<NodeId> nodes = new ArrayList<>();
         for (int i = 1; i <= count; i++) {
@@ -63,12 +66,13 @@ final class GossipFixture implements GossipPort, GossipListener {
         return new Gossip.Ping(0x700, Epoch.FIRST, 0, List.of(rumours));
     }
 
-    /** Lets time pass. The clock runs over its end on the way: only differences count. */
+    /**
+     * The clock overflows after one second, which checks that the code uses only time differences.
+     */
     void advanceTime(long nanos) {
         time.advanceNanos(nanos);
     }
 
-    /** The last message of a kind that was sent to a peer. */
     <T extends Gossip> T lastSent(Class<T> kind, NodeId to) {
         return sent.reversed().stream()
                 .filter(entry -> entry.to().equals(to) && kind.isInstance(entry.message()))

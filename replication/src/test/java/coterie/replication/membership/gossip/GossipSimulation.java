@@ -19,8 +19,9 @@ import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 
 /**
- * Many nodes' gossip and nothing else, in virtual time: every message takes some milliseconds, some
- * are lost, some nodes are dead or starved. Counts what they say and what they come to believe.
+ * Simulates only the gossip layer of many nodes, in virtual time. Messages are delayed and may be
+ * lost, and nodes can be stopped, isolated or starved of CPU. It measures traffic and records which
+ * members each node considers unreachable.
  */
 final class GossipSimulation {
 
@@ -50,7 +51,7 @@ final class GossipSimulation {
         members.forEach(name -> add(name, members, settings));
     }
 
-    /** A node that knows of these members. */
+    /** Adds a node with this member list. */
     GossipNode add(NodeId name, List<NodeId> members, GossipSettings settings) {
         GossipNode node = new GossipNode(name, random.split());
         nodes.add(node);
@@ -59,7 +60,6 @@ final class GossipSimulation {
         return node;
     }
 
-    /** One node of the swarm. */
     final class GossipNode implements GossipPort, GossipListener {
         final NodeId name;
         private final RandomGenerator nodeRandom;
@@ -75,10 +75,12 @@ final class GossipSimulation {
         boolean up = true;
         boolean isolated;
 
-        /** How much later than others it gets to see a message, at most: it lacks CPU time. */
+        /**
+         * Simulates CPU starvation: the maximum extra delay before this node processes a message.
+         */
         long maxReceiveDelayNanos;
 
-        @SuppressWarnings("NullAway.Init") // joins at once
+        @SuppressWarnings("NullAway.Init") // join() is called right after construction
         GossipNode(NodeId name, RandomGenerator nodeRandom) {
             this.name = name;
             this.nodeRandom = nodeRandom;
@@ -207,12 +209,11 @@ final class GossipSimulation {
         return time.nanos();
     }
 
-    /** Lets time pass. */
     void advanceTime(long nanos) {
         time.advanceNanos(nanos);
     }
 
-    /** Whether anybody ever counted the node as dead while it was there. */
+    /** Whether any node ever considered this node dead while it was running and connected. */
     boolean wasFalselyDeclaredDead(GossipNode node) {
         return falselyDeclaredDead.contains(node.name);
     }

@@ -63,8 +63,8 @@ class GossipSimulationTest {
                         .sorted()
                         .toArray();
         print(
-                "%d nodes, %.0f %% loss: a silent one is lost to the first after %.1f s, to half"
-                        + " after %.1f s, to all after %.1f s; %d live ones counted as dead; %s",
+                "%d nodes, %.0f %% loss: failure detected by the first after %.1f s, by half"
+                        + " after %.1f s, by all after %.1f s; %d live nodes counted as dead; %s",
                 LARGE_CLUSTER_SIZE,
                 100 * lossRate,
                 seconds(detectionNanos[0]),
@@ -81,8 +81,8 @@ class GossipSimulationTest {
     }
 
     /**
-     * A minority needs longer, since it blames itself for the silence. (The transport's heartbeats
-     * tell it sooner.)
+     * A surviving minority takes longer, because the failed probes degrade its local health. In
+     * production, the transport's heartbeats detect the failures sooner.
      */
     @ParameterizedTest(name = "{0} nodes")
     @ValueSource(ints = {2, 3, 4, 5, 7})
@@ -111,12 +111,12 @@ class GossipSimulationTest {
                 simulation.advanceTime(SECOND);
             }
             print(
-                    "%d of %d silent: seen in %d s, back in %d s",
+                    "%d of %d isolated: detected in %d s, recovered in %d s",
                     size - alive, size, detectionSeconds, recoverySeconds);
         }
     }
 
-    /** What a node says, each second. */
+    /** The traffic that one node sends per second. */
     private record Traffic(double messages, double bytes) {
         static Traffic measure(GossipSimulation simulation, int seconds) {
             long messages = simulation.messages;
@@ -131,7 +131,7 @@ class GossipSimulationTest {
         @Override
         public String toString() {
             return String.format(
-                    Locale.ROOT, "%.2f messages and %.0f bytes a node a second", messages, bytes);
+                    Locale.ROOT, "%.2f messages and %.0f bytes/s per node", messages, bytes);
         }
     }
 
@@ -173,8 +173,8 @@ class GossipSimulationTest {
     }
 
     /**
-     * One node gets to see messages up to 4 s late. To it, everybody is slow; without the local
-     * health it accuses them all.
+     * One node processes messages up to 4 s late, so all peers look slow to it. Without local
+     * health, it suspects many more of them.
      */
     @Test
     @Tag("ci")
@@ -203,7 +203,7 @@ class GossipSimulationTest {
                         .filter(node -> simulation.wasFalselyDeclaredDead(node))
                         .count();
         print(
-                "%d nodes, one starved, %s local health: %d live ones suspected, %d counted as dead",
+                "%d nodes, one CPU-starved, %s local health: %d suspected, %d declared dead",
                 simulation.nodes.size(),
                 settings.maxHealthScore() > 0 ? "with" : "without",
                 falseSuspicions,
@@ -212,7 +212,7 @@ class GossipSimulationTest {
         return falseSuspicions;
     }
 
-    /** What SWIM alone makes of a node that sees everything up to 8 s late. */
+    /** Compares plain SWIM with Lifeguard when one node processes messages up to 8 s late. */
     @Test
     @Tag("ci")
     void cpuStarvedNodeDeclaresLivePeersDeadWithoutLifeguard() {
@@ -226,7 +226,7 @@ class GossipSimulationTest {
         int swimFalsePositives = swim.nodes.getFirst().falsePositives;
         int lifeguardFalsePositives = lifeguard.nodes.getFirst().falsePositives;
         print(
-                "300 nodes, one starves: it counts %d live ones as dead by SWIM alone, %d with"
+                "300 nodes, one CPU-starved: %d false positives with plain SWIM, %d with"
                         + " Lifeguard",
                 swimFalsePositives, lifeguardFalsePositives);
         assertThat(lifeguardFalsePositives).isZero();
@@ -246,7 +246,7 @@ class GossipSimulationTest {
         members.add(addedId);
         GossipNode added = simulation.add(addedId, members, LIFEGUARD);
         added.gossiper().start();
-        removed.isolated = false; // it comes back, though nobody waits for it any more
+        removed.isolated = false; // the node reconnects while it is being removed
         for (GossipNode node : remaining) {
             node.gossiper().setMembers(members);
             simulation.advanceTime(SECOND / 5);
@@ -256,7 +256,8 @@ class GossipSimulationTest {
 
         assertThat(remaining).allMatch(node -> node.sentCounts.containsKey(addedId));
         assertThat(remaining).allMatch(node -> node.gossiper().isReachable(addedId));
-        // Who still speaks is answered, and that is all.
+        // The removed node's pings still get replies, so stop it before checking that nothing is
+        // sent to it.
         removed.up = false;
         remaining.forEach(node -> node.sentCounts.clear());
         simulation.advanceTime(60 * SECOND);
@@ -290,7 +291,7 @@ class GossipSimulationTest {
         Traffic traffic = Traffic.measure(simulation, 600);
 
         print(
-                "%d nodes, 10 %% loss, 600 s: %d live ones counted as dead; %s",
+                "%d nodes, 10 %% loss, 600 s: %d live nodes declared dead; %s",
                 LARGE_CLUSTER_SIZE, simulation.falsePositives(), traffic);
         assertThat(simulation.falsePositives()).isZero();
     }

@@ -80,7 +80,9 @@ class GossiperTest {
         assertThat(gossiper.stateOf(N2)).isEqualTo(Rumour.State.SUSPECT);
         fixture.advanceTime(1);
         gossiper.onMessage(N2, fixture.pongTo(pingBeforeDisconnect, Rumour.alive(N2, 1)));
-        assertThat(gossiper.isReachable(N2)).as("by an answer from before").isFalse();
+        assertThat(gossiper.isReachable(N2))
+                .as("after a reply to a ping sent before the disconnect")
+                .isFalse();
 
         gossiper.onConnected(N2);
         gossiper.onMessage(N2, fixture.pongTo(fixture.lastSent(Gossip.Ping.class, N2)));
@@ -137,7 +139,7 @@ class GossiperTest {
         gossiper.onConnected(N2);
         Gossip.Ping ping = fixture.lastSent(Gossip.Ping.class, N2);
         gossiper.start();
-        fixture.advanceTime(SECOND + SECOND / 4); // it has begun to probe somebody
+        fixture.advanceTime(SECOND + SECOND / 4); // a probe is now in progress
         gossiper.setMembers(List.of(GossipFixture.SELF));
         fixture.notifications.clear();
         fixture.sent.clear();

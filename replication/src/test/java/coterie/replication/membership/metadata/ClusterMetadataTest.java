@@ -153,7 +153,7 @@ class ClusterMetadataTest {
                 .isEqualTo("01" + "08" + "026e31" + "00" + "01" + "0162");
     }
 
-    /** Members that know no such id read the state as long as it has none. */
+    /** Releases without cluster ids can read the metadata until an id is set. */
     @Test
     void clusterIdIsSetOnceAndRaisesTheFormat() {
         ClusterMetadata initialState = initialMetadata(1, 2);
@@ -170,7 +170,7 @@ class ClusterMetadataTest {
                 .isEqualTo("01" + "09" + "10" + "30303030303030306465616462656566");
     }
 
-    /** Members that know of no disks read the state as long as nobody has told one. */
+    /** Releases without disk registration can read the metadata until a disk is registered. */
     @Test
     void registeringADiskRaisesTheFormat() {
         ClusterMetadata initialState = initialMetadata(1, 2);
@@ -232,7 +232,7 @@ class ClusterMetadataTest {
                 .isEmpty();
     }
 
-    /** But for the epochs' numbers: they are ahead by the one that the disk has begun. */
+    /** Only the epochs differ, by the one that the disk replacement started. */
     @Test
     void ringChangeContinuesUnchangedAfterADiskIsReplaced() {
         Property.forAll(
@@ -314,7 +314,7 @@ class ClusterMetadataTest {
                 .contains(expected);
     }
 
-    /** One after the other, each up to the end of the change that it begins. */
+    /** Applies the commands in order, and completes each ring change before the next command. */
     private static ClusterMetadata applyAndComplete(ClusterMetadata state, Command... commands) {
         ClusterMetadata current = state;
         for (Command command : commands) {

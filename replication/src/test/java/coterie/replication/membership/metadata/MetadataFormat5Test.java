@@ -16,7 +16,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The commands of metadata format 5: changes of several members, and the lease. */
+/**
+ * Tests the commands of metadata format 5: ring changes of several members, the lease length, and a
+ * bucket's time to live.
+ */
 class MetadataFormat5Test {
 
     private static final long SECOND = 1_000_000_000L;
@@ -41,7 +44,9 @@ class MetadataFormat5Test {
                 null);
     }
 
-    /** Applies the command, and checks that it and its result survive their codec. */
+    /**
+     * Applies the command, and checks that it and the resulting state round-trip through the codec.
+     */
     private static ClusterMetadata applyAndCheckCodec(ClusterMetadata before, Command command)
             throws MalformedException {
         assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(command))).isEqualTo(command);

@@ -18,7 +18,7 @@ import coterie.ring.NodeId;
 import coterie.ring.property.Gen;
 import java.util.TreeMap;
 
-/** What is said and stored about a log, made of randomness. */
+/** Generators of random metadata log messages and durable states, for property tests. */
 public final class PaxosExamples {
 
     private static final Gen<NodeId> NODES = Gen.ints(1, 9).map(number -> new NodeId("n" + number));
@@ -79,7 +79,7 @@ public final class PaxosExamples {
                             Gen.lists(CHOSEN, 0, 4).generate(random),
                             BYTES.generate(random));
 
-    /** All kinds of messages. */
+    /** Generates every kind of message. */
     public static final Gen<LogMessage> MESSAGES =
             random -> {
                 Generation generation = GENERATIONS.generate(random);
@@ -123,7 +123,6 @@ public final class PaxosExamples {
                 };
             };
 
-    /** What may be on a disk. */
     static final Gen<DurableState> STATES =
             random -> {
                 TreeMap<LogSlot, Entry> entries = new TreeMap<>();

@@ -13,7 +13,7 @@ import coterie.storage.CoordinatedWrite;
 import coterie.storage.version.Content;
 import org.junit.jupiter.api.Test;
 
-/** How a replica makes a damaged record trustworthy again, where it cannot. */
+/** Tests the recovery of a corrupt record when it cannot succeed immediately. */
 class RecordRecoveryTest {
 
     private static final long RETRY_DELAY_MILLIS = RecordRecovery.RETRY_DELAY_NANOS / 1_000_000;
@@ -23,7 +23,9 @@ class RecordRecoveryTest {
         ShardFixture fixture = new ShardFixture(3, 8);
         Key key = ShardFixture.key(1);
         fixture.store(fixture.n1(), key, ShardFixture.siblingsWithCounter(1));
-        fixture.restartN1(); // what is in the log goes into the tables, where it can rot
+        fixture
+                .restartN1(); // flushes the commit log to the tables, where the record can be
+                              // corrupted
         assertThat(fixture.diskOfN1().corrupt(fixture.ring().partitioner().of(key), key)).isTrue();
         fixture.rewriteMessagesFromN2(message ->
                 message instanceof PeerReply.ReadReply reply

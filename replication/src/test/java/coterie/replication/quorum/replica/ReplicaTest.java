@@ -18,7 +18,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What a replica takes of what others bring it or leave with it, and what it rejects. */
+/** Tests which hints a node accepts or rejects, both as their target and as a fallback. */
 class ReplicaTest {
 
     private static final Epoch OTHER_EPOCH = new Epoch(99);
@@ -163,7 +163,7 @@ class ReplicaTest {
                 TIMEOUT_MILLIS);
     }
 
-    /** A key in whose preference list the node has this place, counted from 0. */
+    /** Finds a key in whose preference list the node has this zero-based position. */
     private Key keyOf(NodeId node, int position) {
         for (int i = 0; ; i++) {
             Key key = ShardFixture.key(i);
@@ -180,7 +180,7 @@ class ReplicaTest {
                 .primaries();
     }
 
-    /** A key of a partition that the node holds, or does not hold. */
+    /** Finds a key of which the node is, or is not, a replica. */
     private Key keyOf(NodeId node, boolean isReplica) {
         for (int i = 0; ; i++) {
             Key key = ShardFixture.key(i);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How many hints are in progress at a time, and when their target counts as stuck. */
+/** Tests how many hints a session keeps in flight, and when it reports failure. */
 class HintSessionTest {
 
     private static final long MAX_DURATION_MILLIS = HintSession.MAX_DURATION_NANOS / 1_000_000;

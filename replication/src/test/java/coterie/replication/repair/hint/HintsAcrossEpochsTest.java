@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Hints in the second half of a join, in which reads use the new ring but it may be cancelled. */
+/**
+ * Tests hints during the second step of a join, when reads use the new ring but the join can still
+ * be cancelled.
+ */
 class HintsAcrossEpochsTest {
 
     private static final NodeId JOINER = ScriptedCluster.id("n5");
@@ -30,7 +33,10 @@ class HintsAcrossEpochsTest {
     private final Ring oldRing = cluster.membership().ring();
     private final Ring newRing = join.appliedTo(oldRing);
 
-    /** The joiner becomes its first replica, and the second is one of the old first two. */
+    /**
+     * A key whose new first replica is the joiner, and whose new second replica was among the old
+     * first two.
+     */
     private final Key key =
             IntStream.range(0, 1_000)
                     .mapToObj(ShardFixture::key)

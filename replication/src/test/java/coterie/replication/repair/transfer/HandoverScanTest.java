@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** A handover of a partition whose engine leaves a scan unanswered. */
+/** Tests a handover whose scan is rejected by an overloaded storage engine. */
 class HandoverScanTest {
 
     @Test

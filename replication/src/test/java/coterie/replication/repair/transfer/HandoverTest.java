@@ -28,7 +28,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of records, and hints, that are not a node's to hold any more. */
+/** Tests the handover of records and hints that a node should no longer hold. */
 class HandoverTest {
 
     private static final int PARTITIONS = 8;
@@ -47,7 +47,7 @@ class HandoverTest {
         }
     }
 
-    /** n4 joins, and gets all. */
+    /** Joins n4, waits for its fetches, and switches reads to the new ring. */
     private void joinAndSwitch() {
         cluster.start("n4");
         cluster.join("n4");
@@ -136,7 +136,7 @@ class HandoverTest {
         assertThat(cluster.count(Event.RECORD_HANDED_OVER)).isPositive();
     }
 
-    /** n4 joins, and gets what those have who are there. */
+    /** Starts the join of n4, which fetches from the nodes that are up. */
     private void joinWithoutN1() {
         cluster.start("n4");
         cluster.join("n4");
@@ -177,7 +177,7 @@ class HandoverTest {
                                 .anyMatch(sibling -> newer.values().contains(sibling)));
     }
 
-    /** Until all others have been asked, nobody can tell of how many copies it was. */
+    /** The record's N is unknown until all other replicas have replied. */
     @Test
     void replacementForACorruptRecordIsKeptUntilItIsVerified() {
         Key key = KEYS.getFirst();
@@ -191,7 +191,9 @@ class HandoverTest {
         cluster.crash(last);
         cluster.start(last);
         cluster.advanceMillis(30_000);
-        assertThat(cluster.readLocal(last, key).verified()).as("it knows that it forgot").isFalse();
+        assertThat(cluster.readLocal(last, key).verified())
+                .as("the replacement is unverified")
+                .isFalse();
 
         cluster.start(second);
         cluster.advanceMillis(60_000);
@@ -201,7 +203,7 @@ class HandoverTest {
                 .isEqualTo(ShardFixture.siblingsWithCounter(1));
     }
 
-    /** A key that a node holds until now, and by the ring to come does not. */
+    /** Finds a key of which the node is not a primary in the next ring. */
     private Key keyMovedAwayFrom(String node, Ring next) {
         return KEYS.stream()
                 .filter(key ->
@@ -256,7 +258,7 @@ class HandoverTest {
 
         assertThat(fourNodes.engine("n4").hintBacklogs()).isEmpty();
         assertThat(fourNodes.engine("n4").pendingRepairs())
-                .as("it may yet be told to stay")
+                .as("the leave can still be cancelled")
                 .containsKey(
                         new PendingRepair(
                                 fourNodes.targetRing().partitioner().of(key),
@@ -277,7 +279,9 @@ class HandoverTest {
                 .orElseThrow();
     }
 
-    /** One of them is away, and learns it by comparison when it is back. */
+    /**
+     * One replica is isolated, and gets the record through anti-entropy repair after it reconnects.
+     */
     @Test
     void hintForARemovedNodeReachesTheCurrentReplicas() {
         ScriptedCluster fiveNodes = new ScriptedCluster(5, PARTITIONS);

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A partition that has a record of which little can be told until it is verified. */
+/** Tests handover when a partition has an unverified record, whose N is unknown. */
 class HandoverVerificationTest {
 
     private final ScriptedCluster cluster = new ScriptedCluster(3, 8);
@@ -25,7 +25,10 @@ class HandoverVerificationTest {
     private final String secondReplica = replicas.get(1).value();
     private final String lastReplica = replicas.get(2).value();
 
-    /** All hold the key, but the second is away, and the last has a record made again. */
+    /**
+     * Leaves an unverified record on the last replica. It cannot be recovered, because the second
+     * replica is down.
+     */
     @BeforeEach
     void corruptRecordOnLastReplica() {
         for (NodeId node : replicas) {
@@ -38,7 +41,7 @@ class HandoverVerificationTest {
         cluster.start(lastReplica);
         cluster.advanceMillis(30_000);
         assertThat(cluster.readLocal(lastReplica, key).verified())
-                .as("it knows that it forgot")
+                .as("the replacement is unverified")
                 .isFalse();
     }
 
@@ -56,7 +59,7 @@ class HandoverVerificationTest {
         assertThat(cluster.readLocal(lastReplica, key).verified()).isFalse();
     }
 
-    /** One of another partition, of which the node is no primary, nor the one that is away. */
+    /** Finds a key in another partition whose first primary is neither of the two nodes. */
     private Key findSurplusKey(String node, String downNode, PartitionId excluded) {
         Ring ring = cluster.membership().ring();
         return IntStream.range(100, 10_000)

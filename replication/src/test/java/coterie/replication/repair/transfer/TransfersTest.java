@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What the new replicas of a change of the ring get, and from whom. */
+/** Tests how new replicas fetch their records during a ring change. */
 class TransfersTest {
 
     private static final int PARTITIONS = 8;
@@ -31,7 +31,7 @@ class TransfersTest {
 
     private final ScriptedCluster cluster = new ScriptedCluster(3, PARTITIONS);
 
-    /** Each key is held by one node alone, as after writes of W = 1. */
+    /** Simulates writes with W = 1 that reached no other replica. */
     private void storeEachKeyOnOneNode() {
         for (int i = 0; i < KEYS.size(); i++) {
             cluster.store(
@@ -139,7 +139,7 @@ class TransfersTest {
         }
     }
 
-    /** Pages end after half a mebibyte, so each of these takes one of its own. */
+    /** A page is limited to 512 KiB, so two of these records do not fit in one. */
     @Test
     void largeRecordsAreSentOnePerPage() {
         byte[] large = new byte[400 << 10];
@@ -295,7 +295,10 @@ class TransfersTest {
         assertNewReplicasHoldAll();
     }
 
-    /** It lost its disk after it had said that it was ready, so the change goes on. */
+    /**
+     * The disk is lost after the node has reported its fetches as complete, so the ring change
+     * continues.
+     */
     @Test
     void newReplicaWipedAfterFetchingIsUnverifiedUntilRepaired() {
         storeEachKeyOnOneNode();
@@ -349,7 +352,9 @@ class TransfersTest {
         assertNewReplicasHoldAll();
     }
 
-    /** n1 has forgotten what it shared with n2 alone; who takes n2's place has it from n2. */
+    /**
+     * n1 may have lost writes that only n2 also had, and that may have moved to n2's replacement.
+     */
     @Test
     void pendingRepairWithAReplacedNodeMovesToItsReplacement() {
         cluster.advanceMillis(5_000);
@@ -378,9 +383,9 @@ class TransfersTest {
     }
 
     /**
-     * One replica has forgotten a write that a second one alone had besides. The second moves
-     * behind in the list, and hands it to a third, with which the first had been compared before. A
-     * read of the first must not miss it.
+     * Replica A loses a write that only B also has. B then stops being a primary, and hands the
+     * write to C, with which A was already compared. A must still recover the write before it
+     * counts as verified.
      */
     @Test
     void wipedReplicaIsComparedWithAllReplicasAgainAfterARingChange() {
@@ -421,7 +426,7 @@ class TransfersTest {
                 && cluster.sentBy(sender.value(), RepairReply.class).contains(reply);
     }
 
-    /** From the second place to one at which it holds no three copies. */
+    /** Whether the key's second replica stops being a primary, while the first remains one. */
     private static boolean demotesSecondReplica(Ring before, Ring next, Key key) {
         List<NodeId> oldReplicas = ScriptedCluster.possibleReplicas(before, key);
         List<NodeId> newReplicas = ScriptedCluster.possibleReplicas(next, key);

@@ -20,17 +20,20 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Virtual time, and linearizable keys in memory whose answers may get lost. */
+/**
+ * Linearizable in-memory keys in virtual time, for lock tests. Requests and responses can be lost
+ * or delayed.
+ */
 final class FakeLockStore {
 
-    /** What becomes of a request to a key. */
+    /** How the network treats a request. */
     enum RequestDelivery {
         NORMAL,
-        /** It takes effect, but nobody learns of it. */
+        /** The request takes effect, but the caller times out. */
         RESPONSE_LOST,
-        /** Nothing happens, but nobody can be sure of it. */
+        /** The request has no effect, and the caller times out. */
         REQUEST_LOST,
-        /** It takes effect long after it was given up. */
+        /** The caller times out, and the request takes effect after a long delay. */
         LATE
     }
 
@@ -60,9 +63,9 @@ final class FakeLockStore {
     }
 
     /**
-     * A node's view of this world.
+     * Creates the port of one node.
      *
-     * @param clockRate how fast its clock goes
+     * @param clockRate the speed of the node's clock, where 1 is exact
      */
     LockPort port(double clockRate) {
         return new LockPort() {
@@ -124,7 +127,7 @@ final class FakeLockStore {
         }
         Version version = current == null ? null : current.version();
         if (!(change.value() instanceof Content content)) {
-            throw new AssertionError("a lock was deleted, and its tokens with it");
+            throw new AssertionError("a lock was deleted, which resets its fencing tokens");
         }
         LockState after = decodeState(content);
         long token = current == null ? 0 : decodeState(current.content()).token();
@@ -148,7 +151,8 @@ final class FakeLockStore {
 
     private static boolean isConditionMet(Condition condition, @Nullable Version version) {
         return switch (condition) {
-            case Condition.Always _ -> throw new AssertionError("a lock was changed unseen");
+            case Condition.Always _ ->
+                    throw new AssertionError("a lock was written without a condition");
             case Condition.Absent _ -> version == null;
             case Condition.Unchanged unchanged -> unchanged.version().equals(version);
         };

@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some contenders who take, renew, release and forget one lock through several nodes. Every clock
- * is up to 1 % wrong, messages take up to seconds, and some writes end nobody knows how.
+ * Simulates clients that acquire, renew, release and abandon one lock through several nodes. Clocks
+ * drift by up to 1%, messages can take seconds, and some writes have an unknown outcome.
  */
 final class LockContentionSimulation {
 
@@ -66,9 +66,7 @@ final class LockContentionSimulation {
         }
     }
 
-    /**
-     * Whoever takes a lock writes an attempt of its own, and so does a renewal, but in its name.
-     */
+    /** Compares owner and token, because the attempt id also changes with each renewal. */
     private static boolean isSameHolder(LockState before, LockState after) {
         return before.isHeld()
                 && before.owner().equals(after.owner())
@@ -95,7 +93,7 @@ final class LockContentionSimulation {
         private final double clockRate;
         private long token;
 
-        /** By its own clock, when it no longer believes to hold the lock. */
+        /** When this client considers its lock expired, by its own clock. */
         private long expiresAtNanos = Long.MIN_VALUE;
 
         Contender(String name, double clockRate) {

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Contenders for one lock, whose clocks and messages do what they like. */
+/**
+ * Tests clients that contend for one lock, under random clock drift, message delay and message
+ * loss.
+ */
 class LockPropertyTest {
 
     @Test

@@ -14,14 +14,14 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of single requests to a lock. */
+/** Tests individual lock requests against a fake store. */
 class LocksTest {
 
     private static final LockName NAME = new LockName("backup");
     private static final Duration TTL = Duration.ofSeconds(10);
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** A request and its answer take this long each. */
+    /** The one-way delay of requests and responses. */
     private static final long ONE_WAY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final Deque<RequestDelivery> deliveries = new ArrayDeque<>();
@@ -38,7 +38,7 @@ class LocksTest {
         return outcomes;
     }
 
-    /** How a request ends that needs no longer than its time-out. */
+    /** Runs a request that does not wait for the lock, and returns its outcome. */
     private LockOutcome execute(LockRequest request) {
         List<LockOutcome> outcomes = submit(request);
         for (int steps = 0; outcomes.isEmpty() && steps < 10_000; steps++) {

@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of requests that come with the tokens of locks. */
+/** Tests how a register handles requests with fencing tokens. */
 class BatchResultTest {
 
     private static final Ballot BALLOT = new Ballot(1, 1, 1);

@@ -5,10 +5,10 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.SplittableRandom;
 
-/** How often each thing happens in a kind of schedule. */
+/** The relative frequency of each event in a profile of the register simulation. */
 final class EventWeights {
 
-    /** What may happen next. */
+    /** The possible steps of a schedule. */
     enum ScheduleEvent {
         DELIVER_MESSAGE,
         REQUEST,

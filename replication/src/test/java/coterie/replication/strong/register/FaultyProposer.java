@@ -3,7 +3,7 @@ package coterie.replication.strong.register;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A proposer with a mistake built in, or none. */
+/** A proposer with an optional injected {@link RegisterFault}. */
 final class FaultyProposer extends Proposer {
 
     private final Port port;
@@ -15,7 +15,7 @@ final class FaultyProposer extends Proposer {
         this.fault = fault;
     }
 
-    /** Few enough that a schedule of some requests has several rounds. */
+    /** Small, so that even a few requests need several rounds. */
     @Override
     int maxBatchSize() {
         return 2;
@@ -49,7 +49,10 @@ final class FaultyProposer extends Proposer {
         }
     }
 
-    /** As on a node, a round in progress begins again, and an idle proposer learns nothing. */
+    /**
+     * As on a real node, a round in progress restarts, and an idle proposer keeps its outdated
+     * cached ballot.
+     */
     void onRingChanged() {
         restartRound();
         if (fault == RegisterFault.SKIP_PHASE_1 && chosen != null) {

@@ -3,12 +3,11 @@ package coterie.replication.strong.register;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What replicas hold and say, with something left out. */
+/** Creates altered copies of acceptor states and messages, to inject a {@link RegisterFault}. */
 final class FaultyStates {
 
     private FaultyStates() {}
 
-    /** The register as if it had promised something else. */
     static Register withPromise(Register register, Ballot promised) {
         return new Register(
                 register.sinceEpoch(),
@@ -19,7 +18,6 @@ final class FaultyStates {
                 register.state());
     }
 
-    /** The register as if it had voted. */
     static Register asVoted(Register register) {
         return new Register(
                 register.sinceEpoch(),
@@ -30,7 +28,6 @@ final class FaultyStates {
                 register.state());
     }
 
-    /** The register as if no lock guarded it. */
     static Register withoutFencingToken(Register register) {
         RegisterState state = register.state();
         return new Register(
@@ -42,7 +39,7 @@ final class FaultyStates {
                 new RegisterState(state.version(), state.content(), null, state.recentWrites()));
     }
 
-    /** The partition as if no tombstone had ever been removed. */
+    /** Returns the state as if no tombstone had ever been purged. */
     static PartitionState withoutPromiseFloor(PartitionState partition) {
         return new PartitionState(
                 partition.epoch(),
@@ -53,7 +50,10 @@ final class FaultyStates {
                 partition.promiseCeiling());
     }
 
-    /** The partition as if it had been held all the time, though it has much to learn. */
+    /**
+     * Returns an incomplete state in which the registers stored under {@code before} are still
+     * valid.
+     */
     static PartitionState keepingOldRegisters(PartitionState partition, PartitionState before) {
         return new PartitionState(
                 partition.epoch(),
@@ -64,12 +64,10 @@ final class FaultyStates {
                 before.promiseCeiling());
     }
 
-    /** The partition without all that was chosen before. */
     static PartitionState asIncomplete(PartitionState partition) {
         return keepingOldRegisters(partition, partition);
     }
 
-    /** The partition as if it had not come to its last epoch. */
     static PartitionState inPreviousEpoch(
             PartitionState partition, PartitionState.ReplicaRole role) {
         return new PartitionState(

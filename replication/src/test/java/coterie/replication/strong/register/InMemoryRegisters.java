@@ -7,8 +7,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What the replicas of strong keys are together: each wish is judged at one moment, by the real
- * rules.
+ * An unreplicated in-memory model of strong keys. It applies each operation atomically, with the
+ * production rules.
  */
 public final class InMemoryRegisters {
 
@@ -16,7 +16,7 @@ public final class InMemoryRegisters {
     private Ballot promiseFloor = Ballot.NONE;
     private long roundCounter;
 
-    /** All that are not forgotten. */
+    /** The mutable states of all registers that have not been purged. */
     public SortedMap<Key, RegisterState> states() {
         return states;
     }

@@ -6,19 +6,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether {@link SequentialOrderSearch} finds an order that explains the answers of one register.
+ * Checks with {@link SequentialOrderSearch} whether the history of one register is linearizable.
  */
 public final class Linearizability {
 
-    /** What a request was shown that was rejected for its token. */
+    /** The observed write id of a request that was rejected because of its fencing token. */
     public static final long FENCED = -1;
 
     /**
-     * One request.
+     * One request of the history.
      *
-     * @param writeId the name of the write, or 0 for a read
-     * @param token of the lock with which it came, or 0
-     * @param response null where nobody heard of an answer
+     * @param writeId identifies the write, or 0 for a read
+     * @param token the fencing token, or 0 for none
+     * @param response null if the outcome is unknown
      */
     public record Request(
             long writeId,
@@ -27,7 +27,7 @@ public final class Linearizability {
             long startTime,
             @Nullable ObservedResponse response) {}
 
-    /** What it asks for. */
+    /** The operation that a request performs. */
     public sealed interface ModelOperation {
         enum Read implements ModelOperation {
             READ
@@ -48,8 +48,9 @@ public final class Linearizability {
         record PutIfUnchanged(long expectedWriteId) implements ModelOperation {}
 
         /**
-         * Nothing but to record a token. A request with one does so some time before it takes
-         * effect, and maybe where it never does; of all with the same token the first is enough.
+         * Only records a fencing token. A request records its token before it takes effect, and may
+         * do so even if it never takes effect. One such operation per token is enough, for the
+         * earliest request.
          */
         enum RecordToken implements ModelOperation {
             RECORD_TOKEN
@@ -57,11 +58,11 @@ public final class Linearizability {
     }
 
     /**
-     * How it ended.
+     * The response that the client received.
      *
      * @param succeeded whether a write took effect
-     * @param observedWriteId the write whose value a read or a rejection showed, 0 for none, or
-     *     {@link #FENCED}
+     * @param observedWriteId the write whose value a read or a failed condition reported, 0 for no
+     *     value, or {@link #FENCED}
      */
     public record ObservedResponse(long endTime, boolean succeeded, long observedWriteId) {}
 
@@ -102,8 +103,8 @@ public final class Linearizability {
     }
 
     /**
-     * Whether it may explain an answer. A value that nobody saw, by a write of which nobody knows
-     * how it ended, makes possible nothing that is not so without it.
+     * Whether the request may be needed to explain a response. A write with an unknown outcome
+     * whose value was never observed can be omitted.
      */
     private static boolean isRelevant(Request request, Set<Long> observedWriteIds) {
         return request.response() != null
@@ -113,7 +114,7 @@ public final class Linearizability {
 
     private static SequentialOrderSearch.Step<ModelState> step(Request request) {
         ObservedResponse response = request.response();
-        // Deletes of unknown outcome with one token are alike.
+        // Deletes with an unknown outcome and the same token are interchangeable.
         boolean isInterchangeable =
                 response == null && request.operation() instanceof ModelOperation.Delete;
         return new SequentialOrderSearch.Step<>(
@@ -132,7 +133,8 @@ public final class Linearizability {
     }
 
     /**
-     * The write whose value stands afterwards, 0 for none, or -1 where the answer is impossible.
+     * Returns the id of the write whose value the register has after the request, 0 for no value,
+     * or -1 if the response is impossible.
      */
     private static long valueAfter(Request request, long value) {
         boolean isConditionMet =

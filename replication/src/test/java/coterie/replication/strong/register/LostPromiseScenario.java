@@ -17,8 +17,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Looks for trouble on purpose: somebody has promised, and forgets it; another proposer goes on
- * with him; then the first one's letters come.
+ * Provokes a dangerous interleaving. One proposer completes phase 1, and an acceptor (the victim)
+ * suffers a failure that could erase its promise. A second proposer then runs a round with the
+ * victim, and finally the first proposer's delayed messages arrive.
  */
 final class LostPromiseScenario {
 
@@ -129,7 +130,7 @@ final class LostPromiseScenario {
         return remaining;
     }
 
-    /** One vote, which nobody else knows of. */
+    /** Lets a single acceptor vote, so that the state is stored but not chosen. */
     private void deliverOneAccept(String key, List<Integer> promisingPrimaries) {
         List<SimulatedMessage> accepts =
                 schedule.inFlight(Kind.ACCEPT, proposer).stream()
@@ -199,7 +200,7 @@ final class LostPromiseScenario {
                     schedule.changeRing();
                 }
             }
-            default -> throw new IllegalStateException("no harm");
+            default -> throw new IllegalStateException("not a failure event");
         }
     }
 
@@ -237,7 +238,10 @@ final class LostPromiseScenario {
         }
     }
 
-    /** A delete with one vote, while another proposer has promises for more. */
+    /**
+     * Leaves a delete with only the victim's vote, while another proposer collects promises from
+     * the other primaries.
+     */
     private void startPartialDelete(String key) {
         ModelOperation competingWrite = schedule.putOnLatestValue(key);
         int deleter = nodeWithHighestRound(proposer);
@@ -256,7 +260,10 @@ final class LostPromiseScenario {
         stalledProposers.add(proposer);
     }
 
-    /** Goes on with the one that has forgotten, by whoever knows the lowest ballots. */
+    /**
+     * Runs another request after the victim's failure, usually on the proposer with the lowest
+     * ballots.
+     */
     private void runCompetingRequest(String key, List<Integer> promisingPrimaries) {
         List<Integer> otherPrimaries = new ArrayList<>(primaries);
         otherPrimaries.removeAll(promisingPrimaries);

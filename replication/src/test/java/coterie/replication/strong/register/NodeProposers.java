@@ -8,9 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * What a node of the simulation proposes and reads for its clients. A restart forgets all of it.
- */
+/** The proposers and quorum reads of one simulated node. A restart discards them. */
 final class NodeProposers {
 
     private final RegisterCluster cluster;
@@ -22,8 +20,9 @@ final class NodeProposers {
     private long roundCounter;
 
     /**
-     * @param runNumber the number of the node's start
-     * @param roundCounter that it has used for other keys
+     * @param runNumber how often the node has started
+     * @param roundCounter the initial round counter, as if the node had already proposed for other
+     *     keys
      */
     NodeProposers(RegisterCluster cluster, RegisterNode node, long runNumber, long roundCounter) {
         this.cluster = cluster;
@@ -118,7 +117,10 @@ final class NodeProposers {
         }
     }
 
-    /** One that others may join, where that mistake is built in. */
+    /**
+     * A quorum read. With {@link RegisterFault#READ_SHARES_EARLIER_REPLIES}, later reads wrongly
+     * reuse its replies.
+     */
     private final class SharedRead extends QuorumRead {
         private final String key;
         private final List<Proposal> lateProposals = new ArrayList<>();
@@ -172,7 +174,7 @@ final class NodeProposers {
         }
     }
 
-    /** The reading that waits longest has waited long enough. */
+    /** Returns false if the node is down or has no pending read. */
     boolean timeOutOldestRead() {
         if (!node.isUp
                 || pendingReads.isEmpty()
@@ -196,7 +198,7 @@ final class NodeProposers {
         return true;
     }
 
-    /** Takes what a replica says to a request of this node's. */
+    /** Passes an acceptor's reply to the read or proposer that sent the request. */
     void dispatchReply(SimulatedMessage message, AcceptorRequest request, AcceptorReply reply) {
         if (reply instanceof AcceptorReply.Refused(Ballot promised)) {
             roundCounter = Math.max(roundCounter, promised.round());

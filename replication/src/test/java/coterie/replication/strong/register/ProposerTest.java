@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A proposer whose only replica answers at once. */
+/** Tests a proposer against a single in-memory acceptor. */
 class ProposerTest {
 
     private static final NodeId REPLICA = new NodeId("n1");

@@ -11,7 +11,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Whoever asks, and what became of it. */
+/** The clients of the register simulation. Records their requests and responses as a history. */
 final class RegisterClients {
 
     private final RegisterCluster cluster;
@@ -23,7 +23,7 @@ final class RegisterClients {
         this.cluster = cluster;
     }
 
-    /** A request of a client, and how it ended. */
+    /** A client's request, and its response once there is one. */
     private static final class TrackedRequest {
         private final String key;
         private final ModelOperation operation;
@@ -43,7 +43,10 @@ final class RegisterClients {
         }
     }
 
-    /** In every fifth seed most requests come with a lock's token, and some with an old one. */
+    /**
+     * With every fifth seed, most requests carry a fencing token, and some of those tokens are
+     * stale.
+     */
     void configureFencingTokens(long seed) {
         tokenRandom = seed % 5 == 4 ? new SplittableRandom(seed) : null;
     }
@@ -57,7 +60,6 @@ final class RegisterClients {
         return requests.containsKey(id);
     }
 
-    /** Begins a request. */
     Proposal start(long id, String key, ModelOperation operation) {
         boolean isRead = operation instanceof ModelOperation.Read;
         TrackedRequest request =
@@ -70,10 +72,10 @@ final class RegisterClients {
         return new Proposal(toOperation(id, request), outcome -> recordResult(request, outcome));
     }
 
-    /** The same write for another proposer. */
+    /** A copy of a write, for a second proposer. */
     record DuplicateWrite(String key, Proposal proposal) {}
 
-    /** The write once more, or null where it is answered. */
+    /** Returns null unless the request is a write without a response. */
     @Nullable DuplicateWrite duplicate(long id) {
         TrackedRequest request = requests.get(id);
         return request == null || request.response != null || request.writeId == 0
@@ -81,12 +83,12 @@ final class RegisterClients {
                 : new DuplicateWrite(request.key, proposal(id, request));
     }
 
-    /** What a write leaves bears its name. */
+    /** A write's value is its id. */
     private static Content content(long id) {
         return new Content("text/plain", new byte[] {(byte) id});
     }
 
-    /** The write that has left the state, or 0 where there is no value. */
+    /** The id of the write that produced the state, or 0 if there is no value. */
     static long writeIdOf(RegisterState state) {
         Content content = state.content();
         return content == null ? 0 : content.bytes()[0];
@@ -158,12 +160,11 @@ final class RegisterClients {
         return request != null && request.response != null;
     }
 
-    /** How many requests were answered. */
     long responseCount() {
         return requests.values().stream().filter(request -> request.response != null).count();
     }
 
-    /** The requests to a key that may have had an effect, or were answered. */
+    /** The key's requests that got a response or may have had an effect. */
     List<Request> history(String key) {
         List<Request> history = new ArrayList<>();
         TreeMap<Long, Long> firstUseByToken = new TreeMap<>();
@@ -206,7 +207,7 @@ final class RegisterClients {
                     RegisterResult.NotDone _,
                     RegisterResult.IdInUse _,
                     RegisterResult.CheckArchive _ ->
-                    throw new IllegalArgumentException("no answer: " + outcome);
+                    throw new IllegalArgumentException("not a definite result: outcome=" + outcome);
         };
     }
 

@@ -12,13 +12,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replicas and proposers of strong keys with nothing around them: a bag of letters in the place of
- * the network, and one step for each thing that may happen. A replica's state is durable before its
- * answer leaves, so that to serve a letter is one step.
+ * Simulates only the acceptors and proposers of strong keys. A list of messages replaces the
+ * network, and each possible event is one method call. An acceptor's state is durable before its
+ * reply is sent, so handling a message is one atomic step.
  */
 final class RegisterCluster {
 
-    /** After so many attempts a proposer gives its round up. */
+    /** A proposer abandons its round after this many attempts. */
     static final int MAX_ATTEMPTS = 4;
 
     final @Nullable RegisterFault fault;
@@ -31,11 +31,11 @@ final class RegisterCluster {
     private long time;
 
     /**
-     * The lists in force from an epoch on.
+     * The primaries in one epoch.
      *
-     * @param primariesByRing one, or the old and the new one
-     * @param nodeWithNewDisk who has a new disk from then on, or -1
-     * @param step of the change: 0 for none, 1 for begin, 2 for switch
+     * @param primariesByRing the current primaries, followed by the next ones during a ring change
+     * @param nodeWithNewDisk the node whose new disk this epoch registers, or -1
+     * @param step the step of the ring change: 0 for none, 1 for begin, 2 for switch
      */
     record Ring(List<List<Integer>> primariesByRing, int nodeWithNewDisk, int step) {
 
@@ -49,8 +49,8 @@ final class RegisterCluster {
     }
 
     /**
-     * @param initialRounds that the nodes have used for other keys, one for each node
-     * @param roundIncrements by how many a node raises its rounds each time
+     * @param initialRounds each node's initial round counter
+     * @param roundIncrements by how much each node raises its round counter per ballot
      */
     RegisterCluster(
             List<Integer> members,
@@ -120,7 +120,7 @@ final class RegisterCluster {
                         attachment));
     }
 
-    /** The letters that were written since the last time. */
+    /** Removes and returns the messages sent since the last call. */
     List<SimulatedMessage> takeOutgoing() {
         List<SimulatedMessage> messages = outbox;
         outbox = new ArrayList<>();
@@ -170,7 +170,7 @@ final class RegisterCluster {
         }
     }
 
-    /** What a replica tells one that has to learn. */
+    /** The registers that a replica sends to a node that is catching up. */
     private record FetchResult(int catchUpEpoch, TreeMap<String, Register> registers) {}
 
     private void serve(RegisterNode node, SimulatedMessage message) {
@@ -217,7 +217,10 @@ final class RegisterCluster {
         outbox.add(new SimulatedMessage(kind, from, to, epoch, "", null, null, attachment));
     }
 
-    /** A request with all its letters among some nodes, at once; or only until votes are asked. */
+    /**
+     * Submits a request, and immediately delivers its messages among the participants. Other
+     * messages are deferred, as are the accept requests if {@code isPhase1Only} is set.
+     */
     boolean runRequest(
             long id,
             int nodeIndex,
@@ -273,7 +276,10 @@ final class RegisterCluster {
         return true;
     }
 
-    /** The next step, once a majority of the new list knows all that was chosen before. */
+    /**
+     * Takes the next step of the ring change, provided that a majority of the new primaries has
+     * caught up.
+     */
     boolean advanceRingChange() {
         Ring current = latestRing();
         if (!current.isChanging()) {
@@ -356,7 +362,7 @@ final class RegisterCluster {
         return true;
     }
 
-    /** The log says that the node has a new disk, in a new epoch. */
+    /** Starts a new epoch that registers the node's new disk, as the metadata log would. */
     void registerNewDisk(int nodeIndex) {
         if (nodes.get(nodeIndex).hasUnregisteredDisk) {
             rings.add(new Ring(latestRing().primariesByRing(), nodeIndex, latestRing().step()));
@@ -384,7 +390,10 @@ final class RegisterCluster {
         }
     }
 
-    /** Whether one more may lose what it knows: never more than a minority of a list at a time. */
+    /**
+     * Whether the node may lose data without more than a minority of any replica set being
+     * incomplete.
+     */
     private boolean canLoseData(RegisterNode node) {
         int lowestEpoch = nodes.stream().mapToInt(candidate -> candidate.epoch).min().orElseThrow();
         for (int epoch = lowestEpoch; epoch < rings.size(); epoch++) {
@@ -406,7 +415,10 @@ final class RegisterCluster {
         return node.partition.isComplete();
     }
 
-    /** The write that left the latest value that anybody holds, or null where there is none. */
+    /**
+     * The id of the write in the highest-ballot state on any node, or null if that state has no
+     * value.
+     */
     @Nullable Long latestWriteId(String key) {
         RegisterState latest = latestState(key);
         return latest == null || !latest.isPresent() ? null : RegisterClients.writeIdOf(latest);

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What strong keys keep in cells is read, or rejected. */
+/** Fuzzes the decoders of the stored state of strong keys. */
 @Tag("fuzzing")
 class RegisterCodecFuzzTest {
 

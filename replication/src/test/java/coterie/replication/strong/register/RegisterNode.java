@@ -14,10 +14,10 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A node of the simulation: a replica of all keys, and a proposer for whoever asks it. */
+/** A node of the register simulation. It acts as acceptor and as proposer for all keys. */
 final class RegisterNode {
 
-    /** A list has at most so many members, so that names are cheap to tell apart. */
+    /** The node ids, by index. They are single letters, so that they compare quickly. */
     static final List<NodeId> NODE_IDS =
             List.of("a", "b", "c", "d", "e", "f", "g").stream().map(NodeId::new).toList();
 
@@ -36,7 +36,7 @@ final class RegisterNode {
     NodeProposers proposers;
     private VolatilePromises promises = new VolatilePromises();
 
-    /** Who holds a tombstone that is to be forgotten. */
+    /** The replicas that have confirmed holding a tombstone that is about to be purged. */
     record PendingPurge(Ballot ballot, Set<Integer> holders) {}
 
     RegisterNode(RegisterCluster cluster, int index, boolean isMember, long rounds) {
@@ -51,7 +51,6 @@ final class RegisterNode {
         return cluster.fault == fault;
     }
 
-    /** Takes an answer to a request of this node's. */
     void onReply(SimulatedMessage message) {
         AcceptorReply reply = message.reply();
         AcceptorRequest request = message.request();
@@ -112,7 +111,7 @@ final class RegisterNode {
         return serve(name, request);
     }
 
-    /** Answers as a replica, by the mistakes that are built in. */
+    /** Handles a request as an acceptor, applying the injected fault if there is one. */
     AcceptorReply serve(String key, AcceptorRequest request) {
         Register before = registers.get(key);
         if (hasFault(RegisterFault.REUSE_BALLOT)
@@ -179,7 +178,10 @@ final class RegisterNode {
         return registers.values().stream().anyMatch(this::isIncomplete);
     }
 
-    /** Whether it has yet to learn: with a new disk, as a newcomer, or for the new list. */
+    /**
+     * Whether the node must fetch registers, because it has a new disk, is a new replica, or is a
+     * primary of the next ring.
+     */
     boolean needsCatchUp() {
         RegisterCluster.Ring ring = cluster.ring(epoch);
         boolean isInTargetRing = ring.primariesByRing().getLast().contains(index);
@@ -224,8 +226,8 @@ final class RegisterNode {
     }
 
     /**
-     * Comes to a later epoch: one after the other, or at once, where it has slept and learns of the
-     * last one alone.
+     * Advances to a later epoch. Some nodes visit every epoch, and others jump directly to the
+     * target as if they had been down.
      */
     void advanceTo(int targetEpoch) {
         boolean skipsEpochs = cluster.roundIncrements[index] > 1;
@@ -353,7 +355,7 @@ final class RegisterNode {
         }
     }
 
-    /** Repairs another replica with what this one holds. */
+    /** Sends this node's state of the key to another replica, as a repair. */
     void sendCopy(int to, String key) {
         Register register = registers.get(key);
         boolean isMember =
@@ -386,7 +388,7 @@ final class RegisterNode {
         }
     }
 
-    /** Forgets a register that holds nothing but a promise. */
+    /** Removes a register that holds only a promise. */
     void purgePromise(String key) {
         Register register = registers.get(key);
         if (register != null

@@ -17,8 +17,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One random schedule: requests, lost and late letters, and whatever trouble its profile has. The
- * same seed makes the same one.
+ * One random run of the register simulation: requests, lost and delayed messages, and the failures
+ * of its profile. It is deterministic for a given seed.
  */
 final class RegisterSchedule {
 
@@ -95,7 +95,7 @@ final class RegisterSchedule {
         return result;
     }
 
-    /** Runs it, and returns the keys whose history no order explains. */
+    /** Runs the schedule, and returns the keys whose history is not linearizable. */
     List<String> run() {
         int steps = oneOf(60, 120, 220);
         for (int i = 0; i < steps; i++) {
@@ -200,7 +200,7 @@ final class RegisterSchedule {
         }
     }
 
-    /** Delivers a letter, and at once the answers of some kinds. */
+    /** Delivers a message. Resulting messages of the given kinds are delivered immediately. */
     void deliver(SimulatedMessage message, Set<Kind> immediateKinds) {
         runAndRouteMessages(() -> cluster.deliver(message), immediateKinds);
     }
@@ -226,7 +226,7 @@ final class RegisterSchedule {
         }
     }
 
-    /** The letters that are on their way, of one kind and one sender. */
+    /** The undelivered messages of one kind from one sender. */
     List<SimulatedMessage> inFlight(Kind kind, int from) {
         List<SimulatedMessage> found = new ArrayList<>();
         for (List<SimulatedMessage> messages : List.of(pendingMessages, delayedMessages)) {
@@ -237,7 +237,7 @@ final class RegisterSchedule {
         return found;
     }
 
-    /** A request that somebody is about to make. */
+    /** A client request that has not been submitted yet. */
     record PlannedRequest(long id, int nodeIndex, String key, ModelOperation operation) {
         PlannedRequest onNode(int node) {
             return new PlannedRequest(id, node, key, operation);
@@ -286,7 +286,7 @@ final class RegisterSchedule {
         return new ModelOperation.PutIfUnchanged(chance(.6) ? writeIds.getLast() : oneOf(writeIds));
     }
 
-    /** A request whose condition holds at the moment, as far as one can see. */
+    /** Returns a conditional write that expects the highest-ballot state on any node. */
     ModelOperation putOnLatestValue(String key) {
         Long latest = cluster.latestWriteId(key);
         return latest == null
@@ -318,7 +318,7 @@ final class RegisterSchedule {
         return succeeded;
     }
 
-    /** Just enough of each list in force, or one more. */
+    /** Returns a random majority of each set of primaries, sometimes with one extra node. */
     Set<Integer> randomQuorum() {
         Set<Integer> quorum = new TreeSet<>();
         for (List<Integer> primaries : cluster.latestRing().primariesByRing()) {
@@ -379,11 +379,11 @@ final class RegisterSchedule {
 
     void advanceToLatestEpoch(int node) {
         while (tryAndRouteMessages(() -> cluster.advanceEpoch(node))) {
-            // One epoch after the other.
+            // Each iteration advances one epoch.
         }
     }
 
-    /** A whole change of the ring in one go, or most of it. */
+    /** Runs all or most of a ring change in one step. */
     void changeRing() {
         List<Integer> next = cluster.latestRing().primariesByRing().getLast();
         int skippedNodes = chance(.5) && next.size() > 2 ? 1 : 0;
@@ -404,7 +404,10 @@ final class RegisterSchedule {
         }
     }
 
-    /** One of the old list crashes, and is asked by who is behind. */
+    /**
+     * Crashes and restarts an old primary, which then receives a request from the primary with the
+     * lowest epoch.
+     */
     private void restartOldPrimaryAndSendStaleRequest() {
         List<Integer> oldPrimaries = cluster.latestRing().primariesByRing().getFirst();
         int crashed = oneOf(oldPrimaries);
@@ -422,7 +425,10 @@ final class RegisterSchedule {
         runImmediately(randomRequest(false).onNode(byEpoch.getFirst()), participants);
     }
 
-    /** All come back, and reads by various majorities, between them what was late. */
+    /**
+     * Recovers all nodes, then runs a few requests, mostly reads, on random quorums. Delayed
+     * messages arrive in between.
+     */
     private void finish() {
         for (int node = 0; node < cluster.nodes.size(); node++) {
             int index = node;

@@ -16,14 +16,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
 
-/** Strong keys stay linearizable whatever happens, and would not with any of the mistakes. */
+/**
+ * Tests that registers stay linearizable under random failures, and that each injected fault breaks
+ * linearizability.
+ */
 class RegisterSimulationTest {
 
     private static final Seeds SEEDS = new Seeds(0, 49);
     private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(999);
     private static final int MANY_SEEDS = 8_000;
 
-    /** As many seeds find each of the mistakes. */
+    /** Enough seeds to detect every fault. */
     private static final int MAX_SEEDS = 200_000;
 
     private static void assertLinearizable(Profile profile, Seeds seeds) {
@@ -32,12 +35,12 @@ class RegisterSimulationTest {
             for (long seed : seeds) {
                 RegisterSchedule schedule = new RegisterSchedule(seed, replicaCount, profile, null);
                 assertThat(schedule.run())
-                        .as("seed %d of %s with %d copies", seed, profile, replicaCount)
+                        .as("seed %d of %s with %d replicas", seed, profile, replicaCount)
                         .isEmpty();
                 responses += schedule.cluster.clients.responseCount();
             }
         }
-        assertThat(responses).as("requests that were answered").isGreaterThan(8 * seeds.count());
+        assertThat(responses).as("requests with a response").isGreaterThan(8 * seeds.count());
     }
 
     @ParameterizedTest
@@ -69,7 +72,7 @@ class RegisterSimulationTest {
     @EnumSource(value = RegisterFault.class, names = "DEPARTED_SOURCE", mode = Mode.EXCLUDE)
     void everyInjectedFaultIsDetected(RegisterFault fault) {
         assertThat(isDetected(fault, fault.seed()))
-                .as("%s; after a change of the schedules its seed is another one", fault)
+                .as("%s; update its seed if the schedule generator has changed", fault)
                 .isTrue();
     }
 
@@ -82,13 +85,14 @@ class RegisterSimulationTest {
                         LongStream.range(0, MAX_SEEDS)
                                 .filter(seed -> isDetected(fault, seed))
                                 .findFirst())
-                .as("the first seed that finds that %s is not %d", fault, fault.seed())
+                .as("the first seed that detects %s should be %d", fault, fault.seed())
                 .hasValue(fault.seed());
     }
 
     /**
-     * A has left with the value, which is deleted then, and its tombstone forgotten. A newcomer
-     * that took a copy from A would bring the value back. No random schedule is known to do this.
+     * Node 0 leaves the replica set with a value, which is then deleted and purged. A new replica
+     * that accepted a copy from node 0 would resurrect the value. This is scripted, because no
+     * known random schedule does it.
      */
     private static boolean resurrectsDeletedValue(@Nullable RegisterFault fault) {
         RegisterCluster cluster =

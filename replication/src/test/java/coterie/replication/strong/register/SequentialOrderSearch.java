@@ -11,15 +11,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Searches for an order of requests that explains all answers, each between its beginning and its
- * end (Wing and Gong 1993, with Lowe's memory of what was tried).
+ * Searches for a sequential order of requests that explains all responses, with each request taking
+ * effect between its start and its end (Wing and Gong 1993, with Lowe's memoization).
  *
- * <p>A request of unknown outcome may stand anywhere after its beginning, or nowhere. The search is
- * exponential in how many requests overlap, and fails after {@value #MAX_STATES} states.
+ * <p>A request with an unknown outcome may take effect at any time after its start, or never. The
+ * search is exponential in the number of overlapping requests, and fails after {@value #MAX_STATES}
+ * states.
  */
 public final class SequentialOrderSearch {
 
-    /** The end of a request whose outcome nobody knows. */
+    /** The end time of a request whose outcome is unknown. */
     public static final long NEVER = Long.MAX_VALUE;
 
     private static final int MAX_STATES = 2_000_000;
@@ -27,8 +28,10 @@ public final class SequentialOrderSearch {
     /**
      * One request.
      *
-     * @param effect the state after it, or null where its answer is impossible in the state before
-     * @param equivalenceKey of requests that have the same, only the oldest is tried; or null
+     * @param effect maps the state before the request to the state after it, or to null if its
+     *     response is impossible in that state
+     * @param equivalenceKey equal for interchangeable requests, of which only the oldest is tried;
+     *     or null
      */
     public record Step<S>(
             long startTime,
@@ -40,7 +43,6 @@ public final class SequentialOrderSearch {
 
     private SequentialOrderSearch() {}
 
-    /** Whether there is such an order. */
     public static <S> boolean hasValidOrder(List<Step<S>> history, S initialState) {
         List<Step<S>> steps =
                 history.stream().sorted(Comparator.comparingLong(Step::startTime)).toList();
@@ -64,7 +66,7 @@ public final class SequentialOrderSearch {
         return false;
     }
 
-    /** When the first of the requests ended that have no place yet. */
+    /** The earliest end time of the requests that are not yet ordered. */
     private static <S> long earliestEnd(List<Step<S>> steps, BitSet ordered) {
         long earliest = NEVER;
         for (int i = ordered.nextClearBit(0);

@@ -3,12 +3,13 @@ package coterie.replication.strong.register;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message of the simulation. It may arrive late, twice or never.
+ * A message of the register simulation. It may arrive late, twice or never.
  *
- * @param epoch by which the sender went
- * @param request which is asked, or answered
- * @param reply null where this is the request itself
- * @param attachment what the answer is for: a {@link QuorumRead}, or null for the key's proposer
+ * @param epoch the sender's epoch
+ * @param request the request that is sent or replied to; null for a fetch
+ * @param reply null if this message is the request
+ * @param attachment the {@link QuorumRead} that awaits the reply, or the payload of a fetch; null
+ *     for the key's proposer
  */
 record SimulatedMessage(
         Kind kind,
@@ -20,7 +21,7 @@ record SimulatedMessage(
         @Nullable AcceptorReply reply,
         @Nullable Object attachment) {
 
-    /** What it is about, for those who choose among letters. */
+    /** The type by which schedules select messages. */
     enum Kind {
         PREPARE,
         PROMISE,

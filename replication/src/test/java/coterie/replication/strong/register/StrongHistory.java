@@ -18,7 +18,10 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Draws the requests of clients to one strong key, and judges their answers. For one thread. */
+/**
+ * Generates random client requests for one strong key, and checks that their responses are
+ * linearizable. Not thread-safe.
+ */
 public final class StrongHistory {
 
     private final List<TrackedRequest> requests = new ArrayList<>();
@@ -26,7 +29,7 @@ public final class StrongHistory {
     private final List<String> contradictions = new ArrayList<>();
     private @Nullable Version lastSeenVersion;
 
-    /** One request, however often it is sent. A write's value is its name. */
+    /** One logical request, including its retries. A write's value is its id. */
     public static final class TrackedRequest {
         private final long id;
         private final @Nullable Change change;
@@ -47,7 +50,6 @@ public final class StrongHistory {
         }
     }
 
-    /** Begins a read. */
     public TrackedRequest startRead(long now) {
         return begin(null, now);
     }
@@ -58,7 +60,7 @@ public final class StrongHistory {
     }
 
     /**
-     * Begins a request of any kind, or sends a write again that has a request id.
+     * Starts a random request, or retries an earlier write that has a request id.
      *
      * @param withIds whether some writes have a request id
      */
@@ -88,7 +90,7 @@ public final class StrongHistory {
         };
     }
 
-    /** One sending of the request has ended so. */
+    /** Records the outcome of one attempt of the request. */
     public void recordOutcome(TrackedRequest request, StrongOutcome outcome, long now) {
         if (outcome instanceof Failure) {
             boolean isUnknown =
@@ -115,25 +117,25 @@ public final class StrongHistory {
         if (knownWriteId == null
                 ? writeIdsByVersion.containsValue(writeId)
                 : knownWriteId != writeId) {
-            contradictions.add(writeId + " and " + version + " are not each other's only ones");
+            contradictions.add(writeId + " and " + version + " are not one-to-one");
         }
         writeIdsByVersion.put(version, writeId);
     }
 
-    /** How many requests had an answer that says something. */
+    /** The number of requests with a response other than a failure. */
     public long responseCount() {
         return requests.stream().filter(request -> request.response != null).count();
     }
 
-    /** What cannot be, in words; empty where an order explains all answers. */
+    /** Describes the violations found. Empty if the history is linearizable. */
     public List<String> violations() {
         List<Request> history = requests.stream().flatMap(this::toCheckerRequest).toList();
         return Linearizability.isLinearizable(history)
                 ? contradictions
-                : List.of("no order explains " + history);
+                : List.of("history is not linearizable: " + history);
     }
 
-    /** A failed condition is left out where nobody has seen the value of the version it names. */
+    /** Omits a failed condition if it reports a version that cannot be attributed to a write. */
     private Stream<Request> toCheckerRequest(TrackedRequest request) {
         Long observedWriteId =
                 switch (request.response) {

@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** What a node says to the one other member, n2, before and after its disk has taken it. */
+/**
+ * Tests the messages that a {@link RollbackGuard} exchanges with its only peer, before and after
+ * its saves complete.
+ */
 class RollbackGuardTest {
 
     private static final NodeId PEER = new NodeId("n2");

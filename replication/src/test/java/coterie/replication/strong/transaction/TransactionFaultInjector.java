@@ -17,8 +17,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries one coordinator's steps to the registers, and falsifies them so that it seems to make a
- * {@link TransactionFault}.
+ * Delivers one coordinator's requests to the registers, and alters requests or responses to
+ * simulate a {@link TransactionFault}.
  */
 final class TransactionFaultInjector {
 
@@ -107,7 +107,8 @@ final class TransactionFaultInjector {
         if (record.isOpen()
                 && (fault == TransactionFault.REPEATS_OPEN
                         || fault == TransactionFault.REOPENS_PURGED_RECORD)) {
-            // The two differ only in who makes the copy, the coordinator or the register.
+            // These two faults differ only in whether the coordinator or the register duplicates
+            // the write.
             applyLate(request, version);
         }
         return coordinator.apply(request, version);
@@ -148,7 +149,7 @@ final class TransactionFaultInjector {
         return coordinator.apply(request, version);
     }
 
-    /** Acknowledges a change that is still on its way. */
+    /** Acknowledges a write before it is applied. */
     private StrongOutcome acknowledgeEarly(StrongRequest request, Version version) {
         coordinator.runAfterNetworkDelay(
                 false,

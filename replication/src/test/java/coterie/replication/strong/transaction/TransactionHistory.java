@@ -26,8 +26,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Draws the requests of a {@link TransactionWorkload}, and judges whether their answers are
- * strictly serializable. For one thread.
+ * Generates the requests of a {@link TransactionWorkload}, and checks that their responses are
+ * strictly serializable. Not thread-safe.
  */
 public final class TransactionHistory {
 
@@ -45,7 +45,7 @@ public final class TransactionHistory {
         WRITE
     }
 
-    /** One request, however often it is sent. */
+    /** One logical request, including its retries. */
     public final class TrackedRequest {
         private final long id = requests.size() + 1L;
         private final long startTime = ++clock;
@@ -64,12 +64,11 @@ public final class TransactionHistory {
             return kind;
         }
 
-        /** Whether its client sends it again. */
         public boolean needsRetry() {
             return kind == Kind.TRANSACTION && response == null;
         }
 
-        /** Sends it, and notes the answer before the listener hears it. */
+        /** Sends the request, and records its outcome before passing it to the listener. */
         public void send(StrongKeys keys, long timeoutNanos, Consumer<Object> listener) {
             Consumer<Object> recordingListener =
                     outcome -> {
@@ -118,7 +117,7 @@ public final class TransactionHistory {
                         .toList());
     }
 
-    /** Begins a request of any kind. */
+    /** Starts a random request. */
     public TrackedRequest nextRandomRequest(RandomGenerator random) {
         List<Part> parts = workload.nextTransaction(random, requests.size() + 1L, lastSnapshot);
         boolean mayWrite =
@@ -162,7 +161,7 @@ public final class TransactionHistory {
     private void recordVersion(Version version, long writer) {
         Long knownWriter = writersByVersion.get(version);
         if (knownWriter == null ? writersByVersion.containsValue(writer) : knownWriter != writer) {
-            contradictions.add(writer + " and " + version + " are not each other's only ones");
+            contradictions.add(writer + " and " + version + " are not one-to-one");
         }
         writersByVersion.put(version, writer);
     }
@@ -174,7 +173,7 @@ public final class TransactionHistory {
                 .count();
     }
 
-    /** What cannot be, in words; empty where one order explains all answers. */
+    /** Describes the violations found. Empty if the history is strictly serializable. */
     public List<String> violations() {
         List<SequentialOrderSearch.Step<Map<Key, Long>>> steps = new ArrayList<>();
         for (TrackedRequest request : requests) {
@@ -191,7 +190,7 @@ public final class TransactionHistory {
         return !contradictions.isEmpty() || SequentialOrderSearch.hasValidOrder(steps, Map.of())
                 ? contradictions
                 : List.of(
-                        "no order explains "
+                        "history is not strictly serializable: "
                                 + requests.stream()
                                         .map(request ->
                                                 "\n"
@@ -205,7 +204,10 @@ public final class TransactionHistory {
                                         .toList());
     }
 
-    /** A state says of each key with a value who wrote it. */
+    /**
+     * Returns the state after the request, or null if its response is impossible. A state maps each
+     * existing key to its writer's id.
+     */
     private @Nullable Map<Key, Long> effect(TrackedRequest request, Map<Key, Long> state) {
         Key firstKey = request.parts.getFirst().key();
         Object response = request.response;
@@ -260,7 +262,7 @@ public final class TransactionHistory {
         };
     }
 
-    /** A version whose value nobody saw may be any writer's. */
+    /** A version whose value was never observed may belong to any writer. */
     private boolean isFailureConsistent(
             TrackedRequest request,
             Key key,

@@ -13,7 +13,10 @@ class TransactionRecordFuzzTest {
 
     private static final Key KEY = Key.of("b", new byte[] {'k'});
 
-    /** A record stands in a cell whose checksum was right, so nonsense there is a fault. */
+    /**
+     * Expects IllegalStateException: a stored record has passed its checksum, so invalid content
+     * indicates a bug.
+     */
     @Test
     void fuzzedRecordIsDecodedOrRejected() {
         TransactionRecord openRecord =

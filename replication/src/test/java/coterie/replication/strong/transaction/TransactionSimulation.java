@@ -30,9 +30,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The real coordinators over ideal registers, far quicker than whole nodes. Steps are lost and come
- * late, coordinators sleep and die, clients try again elsewhere, and registers are forgotten as
- * early as they may be.
+ * Runs the real transaction coordinators on {@link InMemoryRegisters}, which is much faster than
+ * running nodes. Requests are lost or delayed, coordinators are suspended or crash, clients retry
+ * on other coordinators, and registers are purged as early as allowed.
  */
 final class TransactionSimulation {
 
@@ -49,7 +49,8 @@ final class TransactionSimulation {
     private final long maxNormalDelayNanos;
 
     /**
-     * How many sendings of each id still have time; in a cluster the 10 minutes outlast them all.
+     * The number of calls per transaction that have not finished or timed out. A real cluster keeps
+     * a record for 10 minutes, which outlasts them all.
      */
     private final Map<Key, Integer> activeCallsByRecord = new HashMap<>();
 
@@ -65,7 +66,7 @@ final class TransactionSimulation {
         this.maxNormalDelayNanos = random.nextLong(1, 60) * MILLI;
     }
 
-    /** Runs the clients, then sweeps, and says what is wrong. */
+    /** Runs the clients and then the cleanup, and returns the violations found. */
     List<String> run() {
         for (int i = 0; i < CLIENTS; i++) {
             sendNextRequest();
@@ -85,7 +86,7 @@ final class TransactionSimulation {
         return history.violations();
     }
 
-    /** Whether every client has its answers, and no intent or unclean record is left. */
+    /** Whether all clients have finished, and all intents and records are cleaned up. */
     boolean isQuiescent() {
         return activeClients == 0 && unfinishedKeys().isEmpty();
     }
@@ -108,7 +109,7 @@ final class TransactionSimulation {
         }
     }
 
-    /** A client goes on when it has an answer, or has lost timeout. */
+    /** A client continues when it gets a response, or when it stops waiting for one. */
     private void send(TransactionHistory.TrackedRequest request) {
         boolean[] hasProceeded = {false};
         Runnable proceed =
@@ -165,7 +166,7 @@ final class TransactionSimulation {
         }
     }
 
-    /** One sending of a request, at a coordinator of its own. */
+    /** A coordinator that executes a single client call. */
     final class SimulatedCoordinator extends FakeEnvironment implements StrongKeys {
         private final TransactionFaultInjector faultInjector;
         private final Transactions transactions;
@@ -178,7 +179,8 @@ final class TransactionSimulation {
                     time,
                     random,
                     (_, _) -> {
-                        throw new UnsupportedOperationException("transactions only ask registers");
+                        throw new UnsupportedOperationException(
+                                "transactions send no peer messages");
                     });
             this.faultInjector = new TransactionFaultInjector(fault, kind, this, registers);
             this.canFail = kind != null;
@@ -221,7 +223,7 @@ final class TransactionSimulation {
             return new Failure.QuorumNotMet(2, 1, List.of(), outcome);
         }
 
-        /** Lets something happen at the registers, whatever becomes of this coordinator. */
+        /** Runs the step after a network delay, even if this coordinator crashes meanwhile. */
         void runAfterNetworkDelay(boolean isLate, Runnable step) {
             time.schedule(isLate ? longDelay() : delay(), step);
         }
@@ -304,7 +306,7 @@ final class TransactionSimulation {
             throw new UnsupportedOperationException("transactions need no wall clock");
         }
 
-        /** As on a machine, a timer stands still during a sleep. */
+        /** As on a real machine, timers do not advance during a suspension. */
         @Override
         protected void scheduleTimer(long delayNanos, OneShotTimer timer) {
             runAfterAwakeTime(Math.max(0, suspendedUntilNanos - time.nanos()) + delayNanos, timer);

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The rules of transactions make every history strictly serializable, and none can be spared. */
+/**
+ * Tests that transactions are strictly serializable, and that breaking any rule of the protocol
+ * causes a violation.
+ */
 class TransactionSimulationTest {
 
     private static final Seeds SEEDS = new Seeds(1, 200);
@@ -24,7 +27,9 @@ class TransactionSimulationTest {
                     new TransactionSimulation(seed, TransactionFault.NONE);
 
             assertThat(simulation.run()).as("seed %d", seed).isEmpty();
-            assertThat(simulation.isQuiescent()).as("seed %d comes to rest", seed).isTrue();
+            assertThat(simulation.isQuiescent())
+                    .as("seed %d finishes all requests and cleanups", seed)
+                    .isTrue();
             committed += simulation.history().committedCount();
         }
         assertThat(committed).isGreaterThan(5 * seeds.count());

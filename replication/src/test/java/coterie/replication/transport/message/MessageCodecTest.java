@@ -109,8 +109,8 @@ class MessageCodecTest {
                     byte[] bytes = encode(message);
                     Message decoded = decodeKnown(bytes);
                     assertThat(encode(decoded)).isEqualTo(bytes);
-                    // Records that hold arrays have no equality of their own; their bytes above
-                    // stand in for it.
+                    // Records with array components do not compare by content, so the byte
+                    // comparison above covers them.
                     if (!(message instanceof PeerRequest.ListKeys)
                             && !(message instanceof ReadRange)
                             && !(message instanceof PeerReply.RangePage)
@@ -165,7 +165,7 @@ class MessageCodecTest {
                             message instanceof WitnessRequest || message instanceof WitnessReply;
                     for (int length = 0; length < bytes.length; length++) {
                         if (hasOptionalFields && length == bytes.length - 2 * Long.BYTES) {
-                            continue; // the whole message of version 0.2.0
+                            continue; // this prefix is a complete message of version 0.2.0
                         }
                         byte[] truncated = Arrays.copyOf(bytes, length);
                         assertThatThrownBy(() -> decode(truncated))
@@ -174,7 +174,7 @@ class MessageCodecTest {
                 });
     }
 
-    /** An altered message is another message or none, and never anything worse. */
+    /** No exception other than MalformedException may escape. */
     @Test
     void mutatedMessageIsDecodedOrRejected() {
         Gen<byte[]> altered =
@@ -281,11 +281,11 @@ class MessageCodecTest {
 
     @ParameterizedTest
     @CsvSource({
-        "rumours that are not there, 05, 00 05",
-        "a number of rumours beyond all bounds, 05, 00 ffffffff7f",
-        "an incarnation beyond the highest, 05, 00 01 00 026e31 80808080808080 10",
-        "a name that is none, 05, 00 01 00 024e31 00",
-        "a hint from the future, 85, 00 fffffffffffffffe 00"
+        "a rumour count without rumours, 05, 00 05",
+        "an oversized rumour count, 05, 00 ffffffff7f",
+        "an incarnation above the maximum, 05, 00 01 00 026e31 80808080808080 10",
+        "an invalid node id, 05, 00 01 00 024e31 00",
+        "a negative hint age, 85, 00 fffffffffffffffe 00"
     })
     void rejectsMalformedGossip(String description, String kind, String body) {
         byte[] bytes =

@@ -43,7 +43,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.random.RandomGenerator.SplittableGenerator;
 
-/** Messages of every kind, made of randomness. */
+/** Generates random messages for property tests. */
 final class MessageExamples {
 
     private static final Gen<NodeId> NODES =

@@ -46,8 +46,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * The bytes of every kind of message, for keeps: nodes of different versions talk to each other
- * while a cluster is upgraded. {@code replication/WIRE-FORMAT.md} explains them.
+ * Golden tests of the wire format. It must stay stable, because nodes of different versions
+ * communicate during an upgrade. {@code replication/WIRE-FORMAT.md} explains the bytes.
  */
 class MessageLayoutTest {
 

@@ -32,7 +32,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What a peer may send, and what a node keeps of it in files. */
+/** Fuzzes the decoders of peer messages, and of the metadata that nodes exchange and store. */
 @Tag("fuzzing")
 class PeerBytesFuzzTest {
 

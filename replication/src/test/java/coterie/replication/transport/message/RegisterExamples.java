@@ -30,7 +30,7 @@ import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Messages about strong keys, made of randomness. */
+/** Generates random messages about strong keys. */
 final class RegisterExamples {
 
     private static final Gen<Key> KEYS =

@@ -30,7 +30,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** The bytes of messages about strong keys, for keeps, as {@link MessageLayoutTest} has others. */
+/**
+ * Golden tests of the wire format of messages about strong keys. See also {@link
+ * MessageLayoutTest}.
+ */
 class RegisterLayoutTest {
 
     private static final Epoch EPOCH = new Epoch(5);

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Messages between replicas that repair themselves, made of randomness. */
+/** Generates random repair messages. */
 final class RepairExamples {
 
     private static final Gen<VersionDigest> DIGESTS =

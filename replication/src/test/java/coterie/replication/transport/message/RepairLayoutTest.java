@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The bytes of what replicas say to repair themselves, for keeps. */
+/** Golden tests of the wire format of repair messages. */
 class RepairLayoutTest {
 
     private static final long ID = 0x0102;
@@ -172,36 +172,36 @@ class RepairLayoutTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                // A level below the leaves, and a node beyond the last.
+                // A tree level and a node index that are out of range.
                 "10" + HEADER + "003f" + "02" + "04" + "0000",
                 "10" + HEADER + "003f" + "02" + "03" + "1000",
-                // No copies, and more than there may be.
+                // A replica count of zero, and one above the maximum.
                 "10" + HEADER + "003f" + "00" + "00" + "0000",
                 "10" + HEADER + "003f" + "0a" + "00" + "0000",
-                // A partition beyond the last.
+                // A partition that is out of range.
                 "10" + HEADER + "1000" + "02" + "00" + "0000",
-                // Leaves that end before they begin, or beyond the last.
+                // Leaf ranges that are reversed or out of range.
                 "11" + HEADER + "003f" + "02" + "0009" + "0007" + "0001" + "00",
                 "11" + HEADER + "003f" + "02" + "0009" + "1000" + "0001" + "00",
                 "12" + HEADER + "003f" + "0009" + "0007",
-                // A page of nothing, and one too large.
+                // A page size of zero, and one above the maximum.
                 "11" + HEADER + "003f" + "02" + "0007" + "0009" + "0000" + "00",
                 "11" + HEADER + "003f" + "02" + "0007" + "0009" + "0201" + "00",
-                // A step that there is not, and a count that lies.
+                // An unknown phase, and a count without its entries.
                 "13" + HEADER + "003f" + "02" + "00" + "00",
                 "13" + HEADER + "003f" + "00" + "00" + "7f",
-                // A time to come.
+                // A negative duration.
                 "14" + HEADER + "003f" + "80000000",
-                // No copies, more than there may be, and fewer at most than at least.
+                // A replica count of zero, one above the limit, and a maximum below the minimum.
                 "15" + HEADER + "003f" + "00" + "03" + "00",
                 "15" + HEADER + "003f" + "02" + "0a" + "00",
                 "15" + HEADER + "003f" + "03" + "02" + "00",
-                // Counts that lie.
+                // Counts without their entries.
                 "16" + HEADER + "003f" + "7f",
                 "95" + HEADER + "00" + "7f",
-                // A node with some children.
+                // A tree node with an invalid number of children.
                 "90" + HEADER + "01" + DIGEST_BYTES + "01" + DIGEST_BYTES,
-                // An answer to more than was asked.
+                // More indexes than a request can have entries.
                 "93"
                         + HEADER
                         + "21"

@@ -18,10 +18,14 @@ import org.jspecify.annotations.Nullable;
  * Practice", 2014, §4.1).
  */
 public record AppendPlanner(VoterContext context, Journal journal, Followers followers) {
-    /** The most items that wait for their commit. */
+    /** The maximum number of uncommitted items. */
     static final int MAX_IN_FLIGHT = 64;
 
-    /** Appends all that is due, each item under the stamp that follows the last one. */
+    /**
+     * Appends every item that is ready.
+     *
+     * @param successor computes an item's id from the id of the previous item
+     */
     public void appendReadyItems(UnaryOperator<ItemId> successor, EffectsBuilder effects) {
         while (followers.hasCommittedInTerm() && journal.canLead()) {
             HistoryItem item = nextItem(successor.apply(journal.last()), effects);
@@ -63,8 +67,9 @@ public record AppendPlanner(VoterContext context, Journal journal, Followers fol
     }
 
     /**
-     * Admits the disks under which voters answer. A silent founder is waited for a moment, so that
-     * one entry admits all.
+     * Returns a voter change that admits the disk incarnations that voters report, or null if none
+     * is needed. During bootstrap it waits briefly for all initial members, so that one entry
+     * admits them all.
      */
     private @Nullable Entry admissionEntry(EffectsBuilder effects) {
         Voters voters = journal.voters();
@@ -95,8 +100,8 @@ public record AppendPlanner(VoterContext context, Journal journal, Followers fol
     }
 
     /**
-     * A change begins once its newcomers follow: each makes the majority larger, and might never
-     * answer.
+     * A voter change starts only when its new voters are already replicating the history. Adding an
+     * unresponsive voter could leave the cluster without a majority.
      */
     private boolean isReady(Entry entry, EffectsBuilder effects) {
         boolean isReady = true;
@@ -115,8 +120,9 @@ public record AppendPlanner(VoterContext context, Journal journal, Followers fol
     }
 
     /**
-     * Lost disks go first, then newcomers come, then the others go. To name an enrolled founder's
-     * disk changes no majority.
+     * Takes one step towards the target. Voters with lost disks are removed first, then new voters
+     * are added, and then the remaining old ones are removed. Recording an enrolled initial
+     * member's incarnation changes no majority, so it needs no step of its own.
      */
     private Voters nextVoters(Voters target, EffectsBuilder effects) {
         Voters voters = journal.voters();

@@ -8,7 +8,11 @@ import coterie.ring.NodeId;
  * lost its disk as a different server.
  */
 public record DiskIdentity(long incarnation, boolean isEnrolled) {
-    /** Where no incarnation is admitted yet, the one counts that the founders have let in. */
+    /**
+     * Whether responses from this disk count as the node's votes. The disk must have the
+     * incarnation recorded in the voter set. If none is recorded yet, it must be enrolled, which
+     * means that the other initial members confirmed it during bootstrap.
+     */
     boolean isAdmittedVoter(NodeId node, Voters voters) {
         long admitted = voters.incarnationOf(node);
         return voters.contains(node)

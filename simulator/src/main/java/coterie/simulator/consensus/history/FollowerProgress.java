@@ -25,8 +25,8 @@ public final class FollowerProgress {
     }
 
     /**
-     * Returns false for a late answer from a disk that is lost; with a new disk all that was
-     * matched is void.
+     * Returns false for a delayed response from a disk that has since been replaced. A response
+     * from a new disk resets the matched position.
      */
     boolean recordResponse(DiskIdentity reportedIdentity, long sentNanos) {
         boolean isLater = sentNanos - lastAckedSendNanos > 0;
@@ -59,7 +59,10 @@ public final class FollowerProgress {
         return lastRequestNanos;
     }
 
-    /** Up to where its disk has the leader's history; null until it has said so. */
+    /**
+     * The last item of the leader's history that the follower has on disk, or null if it has not
+     * reported one.
+     */
     @Nullable ItemId lastMatched() {
         return lastMatched;
     }
@@ -68,7 +71,7 @@ public final class FollowerProgress {
         lastMatched = lastMatched == null || lastMatched.isBefore(id) ? id : lastMatched;
     }
 
-    /** The last item that is on its way; null before any is. */
+    /** The last item sent to the follower, or null if none has been sent. */
     public @Nullable ItemId lastSent() {
         return lastSent;
     }
@@ -79,8 +82,9 @@ public final class FollowerProgress {
     }
 
     /**
-     * Goes back after a gap, and returns whether it has: all that was sent behind one gap is
-     * rejected, and counts once.
+     * Moves the send position back after the follower reports a gap, and returns whether it did.
+     * One gap makes the follower reject every request in flight, so rejections of requests from
+     * before the last rewind are ignored.
      */
     public boolean rewind(ItemId to, long sentNanos, EffectsBuilder effects) {
         if (sentNanos - rewoundNanos < 0) {
@@ -91,7 +95,10 @@ public final class FollowerProgress {
         return true;
     }
 
-    /** Notes that it is told of this commit, and returns whether that is news. */
+    /**
+     * Records that this commit position is being sent to the follower, and returns whether it has
+     * advanced.
+     */
     public boolean advanceAnnouncedCommit(ItemId committed) {
         boolean isNew = announcedCommit.isBefore(committed);
         announcedCommit = committed;

@@ -44,7 +44,10 @@ public final class Followers {
         context.learner().announceLeadership(effects);
     }
 
-    /** The voters, the leader, and those about to vote. */
+    /**
+     * Returns the progress of the voters, the leader, and the nodes that are about to become
+     * voters.
+     */
     public SortedMap<NodeId, FollowerProgress> progressByNode(EffectsBuilder effects) {
         futureVoterAddedAtNanos.values().removeIf(addedNanos -> hasTimedOut(addedNanos, effects));
         SortedSet<NodeId> nodes = new TreeSet<>(futureVoterAddedAtNanos.keySet());
@@ -61,7 +64,9 @@ public final class Followers {
         return progressByNode;
     }
 
-    /** The node is sent the history for a while, so that it has caught up before it votes. */
+    /**
+     * Replicates the history to a future voter for a while, so that it catches up before it votes.
+     */
     void addFutureVoter(NodeId node, EffectsBuilder effects) {
         futureVoterAddedAtNanos.put(node, effects.nowNanos());
     }
@@ -70,7 +75,10 @@ public final class Followers {
         return effects.nowNanos() - nanos >= context.settings().electionTimeoutNanos();
     }
 
-    /** Takes an answer of this term; null where it counts for nothing. */
+    /**
+     * Records a response in this term. Returns the sender's progress, or null if the response must
+     * be ignored.
+     */
     public @Nullable FollowerProgress recordResponse(
             NodeId node, DiskIdentity diskIdentity, long sentNanos, EffectsBuilder effects) {
         FollowerProgress follower = progressByNode(effects).get(node);
@@ -80,7 +88,8 @@ public final class Followers {
     }
 
     /**
-     * How the node has signed of late; null where it is silent, or has no part of the history yet.
+     * The disk identity that the node reported recently, or null if it is unresponsive or has not
+     * matched any item yet.
      */
     @Nullable DiskIdentity activeDiskIdentity(NodeId node, EffectsBuilder effects) {
         FollowerProgress follower = progressByNode.get(node);
@@ -91,7 +100,10 @@ public final class Followers {
                 : follower.diskIdentity();
     }
 
-    /** Whether it is time for a heartbeat, which also finds out what was lost. */
+    /**
+     * Heartbeats also detect lost messages, so a follower that is behind gets them at the retry
+     * interval.
+     */
     public boolean isHeartbeatDue(FollowerProgress follower, EffectsBuilder effects) {
         long intervalNanos =
                 journal.last().equals(follower.lastMatched())
@@ -121,8 +133,8 @@ public final class Followers {
     }
 
     /**
-     * Commits, and informs the other members. The first commit of a term settles all that earlier
-     * leaders left.
+     * Commits, and informs the members that are not followers. The first commit of a term also
+     * commits all items inherited from earlier leaders.
      */
     public void commit(ItemId upTo, EffectsBuilder effects) {
         hasCommittedInTerm = true;
@@ -143,15 +155,15 @@ public final class Followers {
         return electedNanos;
     }
 
-    /** Makes a heartbeat due for all. */
+    /** Makes a heartbeat due for every follower. */
     public void requestConfirmation(EffectsBuilder effects) {
         confirmationRequestedNanos = effects.nowNanos();
         isConfirmationRequested = true;
     }
 
     /**
-     * Tells since when a majority has followed this leader, and returns whether it is to go on
-     * leading.
+     * Reports the latest time at which a majority followed this leader. Returns false if the leader
+     * must step down.
      */
     public boolean confirmLeadership(EffectsBuilder effects) {
         Long advanceNanos =

@@ -18,7 +18,10 @@ public record History(
         HistoryPosition committed,
         HistoryPosition last,
         List<HistoryItem> items) {
-    /** An empty one. A node that is no founder learns who votes from the items that it is sent. */
+    /**
+     * Returns an empty history. A node that is not an initial member learns the voters from the
+     * items that it receives.
+     */
     public static History empty(Snapshot snapshot) {
         HistoryPosition start =
                 new HistoryPosition(
@@ -50,7 +53,10 @@ public record History(
         return count;
     }
 
-    /** Whether it has this item of a leader's; what is committed every later leader has alike. */
+    /**
+     * Whether this history contains a leader's item. Items up to the base always count, because
+     * they are committed and so are the same for every later leader.
+     */
     public boolean contains(ItemId id) {
         int count = countUpTo(id);
         return !base.id().isBefore(id) || (count > 0 && items.get(count - 1).id().equals(id));
@@ -61,8 +67,8 @@ public record History(
     }
 
     /**
-     * Takes a leader's items behind one that it has. Its own go only where they differ, since a
-     * late message must not take back what a later one brought.
+     * Appends a leader's items after {@code previous}, which this history must contain. Existing
+     * items are removed only on a conflict, so that a delayed message cannot undo a newer one.
      */
     public History merge(ItemId previous, List<HistoryItem> leaderItems) {
         ItemId lastCommon = previous;
@@ -78,19 +84,25 @@ public record History(
     }
 
     /**
-     * The same without the later items.
+     * Returns a copy without the items after the given one.
      *
-     * @throws IllegalStateException where a committed item would go: the protocol is broken
+     * @throws IllegalStateException if a committed item would be removed, which indicates a
+     *     protocol bug
      */
     public History truncateAfter(ItemId id) {
         if (id.isBefore(committed.id())) {
             throw new IllegalStateException(
-                    committed.id() + " is committed, and would be cut after " + id);
+                    committed.id()
+                            + " is committed, so the history cannot be truncated after "
+                            + id);
         }
         return of(base, committed, items.subList(0, countUpTo(id)));
     }
 
-    /** At twice as many committed items as are to be kept, the older ones go. */
+    /**
+     * Advances the commit position. Once there are twice {@code keepCount} committed items, only
+     * the latest {@code keepCount} are kept.
+     */
     History commit(HistoryPosition upTo, int keepCount) {
         int count = countUpTo(upTo.id());
         int dropCount = count >= 2 * keepCount ? count - keepCount : 0;
@@ -100,7 +112,10 @@ public record History(
                 items.subList(dropCount, items.size()));
     }
 
-    /** Begins at a leader's snapshot, and keeps what it has acknowledged beyond that. */
+    /**
+     * Restarts the history at a leader's snapshot. Later items are kept if the history contains
+     * that position, since they may have been acknowledged.
+     */
     History skipTo(HistoryPosition position) {
         return of(
                 position,

@@ -21,7 +21,7 @@ public record HistoryItem(ItemId id, @Nullable Voters voters, @Nullable Entry en
                 : null;
     }
 
-    /** What fills a slot once this is committed, or null. */
+    /** The entry that fills a slot of the metadata log once this item is committed, or null. */
     public @Nullable Entry decision() {
         return unfinishedVoterChange() == null ? entry : null;
     }

@@ -1,11 +1,11 @@
 package coterie.simulator.consensus.history;
 
 /**
- * The permanent identifier of an {@link HistoryItem}, increasing along every history: Raft's term
+ * The permanent identifier of a {@link HistoryItem}, increasing along every history: Raft's term
  * and index, or ZAB's epoch and counter.
  */
 public record ItemId(long term, long number) implements Comparable<ItemId> {
-    /** Stands before the first item. */
+    /** Precedes the first item. */
     public static final ItemId ZERO = new ItemId(0, 0);
 
     public boolean isBefore(ItemId other) {

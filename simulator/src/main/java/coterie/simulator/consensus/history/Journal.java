@@ -33,7 +33,7 @@ public final class Journal {
         return history.committed().id();
     }
 
-    /** The latest, committed or not. */
+    /** The latest voters, whether or not their change is committed. */
     public Voters voters() {
         return history.last().voters();
     }
@@ -42,7 +42,10 @@ public final class Journal {
         return new DiskIdentity(context.incarnation(), context.enrolment().isEnrolled());
     }
 
-    /** See {@link History#merge}; returns up to where it now equals the leader's. */
+    /**
+     * See {@link History#merge}. Returns the last item that is now known to match the leader's
+     * history.
+     */
     public ItemId merge(ItemId previous, List<HistoryItem> items) {
         history = history.merge(previous, items);
         return items.isEmpty() ? previous : items.getLast().id();
@@ -52,7 +55,10 @@ public final class Journal {
         history = history.truncateAfter(id);
     }
 
-    /** Hands the items up to there to the learner, and returns the decisions among them. */
+    /**
+     * Commits the items up to the given one, passes their decisions to the learner, and returns
+     * those decisions.
+     */
     public List<Inform> commit(ItemId upTo, EffectsBuilder effects) {
         List<Inform> decisions = new ArrayList<>();
         for (HistoryItem item : history.itemsAfter(committed())) {
@@ -71,8 +77,8 @@ public final class Journal {
     }
 
     /**
-     * What a follower needs first that has the items up to there; null where all later ones are
-     * still here.
+     * Returns the snapshot that a follower at this position needs, or null if all later items are
+     * still in the history.
      */
     public @Nullable Checkpoint checkpointFor(ItemId followerLast) {
         return followerLast.isBefore(history.base().id())
@@ -88,8 +94,9 @@ public final class Journal {
     }
 
     /**
-     * Until its removal is committed a node may lead, since it may be the only one that has that
-     * item. One that has learned more from others than its history holds is out of date.
+     * A node may lead until its removal is committed, since it may be the only node with that item.
+     * It may not lead if it has learned slots beyond its own history, because that history is
+     * outdated.
      */
     public boolean canLead() {
         return (diskIdentity().isAdmittedVoter(context.self(), voters())
@@ -98,14 +105,17 @@ public final class Journal {
                 && !history.last().slot().next().isBefore(context.log().nextSlot());
     }
 
-    /** A leader has spoken that is not out of date. */
+    /** Records a message from the leader of the current term. */
     public void recordLeaderContact(NodeId leader, EffectsBuilder effects) {
         hadLeaderContact = true;
         lastLeaderContactNanos = effects.nowNanos();
         context.electionTimer().onLeaderMessage(leader, lastLeaderContactNanos);
     }
 
-    /** Whoever has one supports no candidate, so that a node that was cut off unseats nobody. */
+    /**
+     * Whether a leader was in contact recently. If so, the node supports no candidate, so that a
+     * node returning from a partition cannot depose the leader.
+     */
     public boolean hasRecentLeaderContact(EffectsBuilder effects) {
         return hadLeaderContact
                 && effects.nowNanos() - lastLeaderContactNanos

@@ -36,7 +36,7 @@ public final class VoteCollector {
         }
     }
 
-    /** Counts a consent, and returns whether a majority has given it. */
+    /** Returns whether a majority has now granted the request. */
     public boolean recordVoteAndCheckMajority(NodeId voter, DiskIdentity diskIdentity) {
         if (diskIdentity.isAdmittedVoter(voter, voters)) {
             pendingVoters.remove(voter);

@@ -36,7 +36,9 @@ public final class Raft implements Voter {
         this.follower = new RaftFollower(context, journal, state);
     }
 
-    /** Time-outs are random, so that one candidate is usually through before the next begins. */
+    /**
+     * Election timeouts are random, so that one candidate usually wins before the next one starts.
+     */
     @Override
     public void tick(EffectsBuilder effects) {
         if (leader == null

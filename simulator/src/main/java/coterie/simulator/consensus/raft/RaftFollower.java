@@ -48,8 +48,8 @@ final class RaftFollower {
     }
 
     /**
-     * Only a candidate whose history is not behind gets a vote, so each leader has all that is
-     * committed (§5.4.1).
+     * Only a candidate whose history is at least as recent gets a vote, so every leader has all
+     * committed items (§5.4.1).
      */
     void vote(NodeId candidate, RequestVote request, EffectsBuilder effects) {
         boolean canVote =
@@ -70,8 +70,8 @@ final class RaftFollower {
     }
 
     /**
-     * What lies beyond the items of this message may be an earlier leader's, so it is not committed
-     * with them (§5.3).
+     * Items beyond those of this message may come from an earlier leader, so they are not committed
+     * (§5.3).
      */
     void append(NodeId leader, AppendEntries message, EffectsBuilder effects) {
         boolean matches = journal.history().contains(message.previous());

@@ -27,7 +27,8 @@ final class RaftLeader {
     private final Followers followers;
 
     /**
-     * It begins with a no-op, since only an item of its own term can commit what it has inherited.
+     * Appends a no-op, because inherited items can be committed only through an item of the
+     * leader's own term.
      */
     RaftLeader(VoterContext context, Journal journal, long term, EffectsBuilder effects) {
         this.context = context;
@@ -67,7 +68,8 @@ final class RaftLeader {
     }
 
     /**
-     * Appends what waits, and sends each follower what is new to it, without waiting for answers.
+     * Appends pending proposals, and sends each follower its new items without waiting for
+     * responses.
      */
     void replicate(EffectsBuilder effects) {
         new AppendPlanner(context, journal, followers).appendReadyItems(this::successor, effects);

@@ -11,7 +11,7 @@ import java.util.List;
 
 /** The messages between Raft servers. */
 public sealed interface RaftMessage extends LogMessage {
-    /** The sender's; in a pre-vote the one that the candidate would take. */
+    /** The sender's term or, in a pre-vote, the term that the candidate would start. */
     long term();
 
     /** Whether it belongs to a pre-vote, which changes nothing (Ongaro's thesis, §9.6). */

@@ -81,8 +81,8 @@ public final class Zab implements Voter {
     }
 
     /**
-     * The candidate promises the epoch to itself first, so that no later life of it uses the same
-     * one.
+     * The candidate first promises the epoch to itself, so that it cannot reuse the epoch after a
+     * restart.
      */
     private void onCurrentEpoch(NodeId from, CurrentEpoch support, EffectsBuilder effects) {
         highestEpoch = Math.max(highestEpoch, support.acceptedEpoch());

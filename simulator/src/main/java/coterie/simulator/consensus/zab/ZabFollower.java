@@ -68,7 +68,7 @@ final class ZabFollower {
         save(effects);
     }
 
-    /** Takes a message of the epoch that it has promised. */
+    /** Handles a leader's message in the promised epoch. */
     void onLeaderMessage(NodeId leader, LeaderMessage message, EffectsBuilder effects) {
         switch (message) {
             case NewEpoch newEpoch -> ackEpoch(leader, newEpoch.sentNanos(), effects);
@@ -103,8 +103,8 @@ final class ZabFollower {
     }
 
     /**
-     * History and epoch reach the disk in one write: the epoch alone would make an old history pass
-     * for the latest.
+     * The history and the epoch are saved in one write. With only the epoch saved, an old history
+     * would appear to be the latest.
      */
     private void synchronise(NodeId leader, NewLeader newLeader, EffectsBuilder effects) {
         Checkpoint checkpoint = newLeader.checkpoint();
@@ -118,7 +118,7 @@ final class ZabFollower {
         accept(leader, newLeader.previous(), newLeader.items(), newLeader.sentNanos(), effects);
     }
 
-    /** Its own history is that of the epoch which it has won. */
+    /** After winning an epoch, this process's history is by definition that epoch's history. */
     void onElected(EffectsBuilder effects) {
         currentEpoch = acceptedEpoch;
         save(effects);
@@ -129,7 +129,7 @@ final class ZabFollower {
     }
 
     /**
-     * After a gap it asks to be synchronised again, as ZooKeeper's follower does after a broken
+     * After a gap, requests a new synchronisation, as ZooKeeper's follower does after a broken
      * connection.
      */
     private void accept(

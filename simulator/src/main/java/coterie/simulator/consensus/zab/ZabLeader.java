@@ -40,7 +40,7 @@ final class ZabLeader {
         return followers;
     }
 
-    /** What the follower has committed is common to both, so the rest is all that it needs. */
+    /** The follower's committed items already match the leader's, so only later items are sent. */
     void synchronise(NodeId node, AckEpoch ack, EffectsBuilder effects) {
         FollowerProgress follower =
                 followers.recordResponse(node, ack.diskIdentity(), ack.sentNanos(), effects);
@@ -74,7 +74,7 @@ final class ZabLeader {
     }
 
     /**
-     * Appends what waits, and sends each follower what is new to it; the counter begins again in
+     * Appends pending proposals, and sends each follower its new items. The counter restarts in
      * each epoch.
      */
     void broadcast(EffectsBuilder effects) {

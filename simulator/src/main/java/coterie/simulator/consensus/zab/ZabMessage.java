@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages between ZAB processes, in the order of the protocol's phases. A zxid is a {@link
- * ItemId}.
+ * The messages between ZAB processes, in the order of the protocol's phases. {@link ItemId}
+ * represents ZAB's transaction id (zxid).
  */
 public sealed interface ZabMessage extends LogMessage {
     @Override
