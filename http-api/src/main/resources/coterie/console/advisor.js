@@ -1,24 +1,24 @@
-// What each R and W would give in this cluster, as /v1/advice says.
+// The Advisor view: the staleness and latency that /v1/advice predicts for each R and W in this cluster.
 /** @import {Advice, View} from "./types.js" */
-import { call, json, may, pathOf, query } from "./api.js";
-import { action, card, field, h, latest, note, options, show, table } from "./dom.js";
+import { sendChecked, fetchJson, hasRole, pathOf, queryString } from "./api.js";
+import { taskHandler, card, field, h, latestOnlyLoader, note, options, show, table } from "./dom.js";
 import { TRIAL_BUCKET } from "./trial.js";
-import { read } from "./values.js";
-import { count, mostCopies, number, oneTo } from "./words.js";
+import { readKey } from "./values.js";
+import { formatCount, maxReplicaCount, formatNumber, rangeFromOne } from "./words.js";
 
 const TRIAL_WRITES = 400;
 const TRIAL_KEYS = 20;
 
-/** Nodes reuse a report for this long. */
-const REUSED_MILLIS = 600;
+/** Nodes cache their reports for at least 500 ms, so new samples do not appear immediately. */
+const REPORT_EXPIRY_WAIT_MILLIS = 600;
 
 /** @param {Advice} advice */
-function answer({ cheapest, warning, samples, samplesNeeded }) {
+function recommendation({ cheapest, warning, samples, samplesNeeded }) {
   if (!cheapest) {
     return h(
       "p",
       {},
-      `No advice yet: ${count(samples, "replicated write")} sampled in the last 15 minutes, and ${samplesNeeded} are needed.`,
+      `No advice yet: ${formatCount(samples, "replicated write")} sampled in the last 15 minutes, and ${samplesNeeded} are needed.`,
     );
   }
   return [
@@ -30,24 +30,24 @@ function answer({ cheapest, warning, samples, samplesNeeded }) {
       ".",
     ),
     note(
-      `Based on ${count(samples, "sampled write")}. `,
+      `Based on ${formatCount(samples, "sampled write")}. `,
       cheapest.overlaps && "R + W > N, so no read is stale with a strict quorum.",
     ),
   ];
 }
 
 /** @param {Advice} advice */
-function settings({ cheapest, settings: all }) {
-  const rows = all.map((one) => [
+function settingsCard({ cheapest, settings }) {
+  const rows = settings.map((setting) => [
     [
-      `R = ${one.r}, W = ${one.w} `,
-      one.r === cheapest?.r && one.w === cheapest.w && h("span", { class: "badge good" }, "fastest"),
+      `R = ${setting.r}, W = ${setting.w} `,
+      setting.r === cheapest?.r && setting.w === cheapest.w && h("span", { class: "badge good" }, "fastest"),
     ],
-    one.overlaps ? "none" : `${number(one.stalePercent)} %`,
-    `${number(one.readP99Millis)} ms`,
-    `${number(one.writeP99Millis)} ms`,
-    one.check
-      ? `${number(one.check.predictedPercent)} % and ${number(one.check.sampledPercent)} %, from ${count(one.check.samples, "sample")}`
+    setting.overlaps ? "none" : `${formatNumber(setting.stalePercent)} %`,
+    `${formatNumber(setting.readP99Millis)} ms`,
+    `${formatNumber(setting.writeP99Millis)} ms`,
+    setting.check
+      ? `${formatNumber(setting.check.predictedPercent)} % and ${formatNumber(setting.check.sampledPercent)} %, from ${formatCount(setting.check.samples, "sample")}`
       : "",
   ]);
   return card(
@@ -63,78 +63,80 @@ function settings({ cheapest, settings: all }) {
   );
 }
 
-/** Gives an idle cluster something to sample, with each W in turn. @param {number} n */
-async function writeTrials(n) {
+/** Generates latency samples on an idle cluster, cycling through the values of W. @param {number} replicaCount */
+async function makeTrialWrites(replicaCount) {
   const bucket = { name: TRIAL_BUCKET, strong: false };
-  for (const key of oneTo(TRIAL_KEYS).map((index) => `advice-${index}`)) {
-    let { context } = await read(bucket, key);
-    for (const turn of oneTo(TRIAL_WRITES / TRIAL_KEYS)) {
+  for (const key of rangeFromOne(TRIAL_KEYS).map((index) => `advice-${index}`)) {
+    let { context } = await readKey(bucket, key);
+    for (const iteration of rangeFromOne(TRIAL_WRITES / TRIAL_KEYS)) {
       const headers = {
-        "Coterie-N": String(n),
-        "Coterie-W": String(1 + (turn % Math.max(1, n - 1))),
+        "Coterie-N": String(replicaCount),
+        "Coterie-W": String(1 + (iteration % Math.max(1, replicaCount - 1))),
         ...(context && { "Coterie-Context": context }),
       };
-      context = (await call(pathOf(bucket, key), { method: "PUT", body: "x".repeat(1024), headers })).headers.get(
-        "Coterie-Context",
-      );
+      context = (
+        await sendChecked(pathOf(bucket, key), { method: "PUT", body: "x".repeat(1024), headers })
+      ).headers.get("Coterie-Context");
     }
   }
-  await new Promise((done) => setTimeout(done, REUSED_MILLIS));
+  await new Promise((resolve) => setTimeout(resolve, REPORT_EXPIRY_WAIT_MILLIS));
 }
 
 /** @returns {View} */
 export function advisorView() {
   const messages = h("div", { role: "alert" });
   const headline = h("div", { role: "status" });
-  const all = h("div");
-  const fresh = h("input", { type: "number", min: 0, max: 100, step: "any", required: true, value: 99 });
-  const after = h("input", { type: "number", min: 0, max: 60_000, required: true, value: 0 });
-  const reads = h("input", { type: "number", min: 0, max: 100, step: "any", required: true, value: 50 });
-  const n = h("select");
-  const asking = latest(messages);
+  const settingsPanel = h("div");
+  const freshPercentInput = h("input", { type: "number", min: 0, max: 100, step: "any", required: true, value: 99 });
+  const delayInput = h("input", { type: "number", min: 0, max: 60_000, required: true, value: 0 });
+  const readPercentInput = h("input", { type: "number", min: 0, max: 100, step: "any", required: true, value: 50 });
+  const replicaCountSelect = h("select");
+  const adviceLoader = latestOnlyLoader(messages);
 
   /** @param {Event=} event */
-  function ask(event) {
+  function loadAdvice(event) {
     event?.preventDefault();
-    return asking(
+    return adviceLoader(
       () =>
-        json(`v1/advice?${query({ n: n.value, fresh: fresh.value, after: `${after.value}ms`, reads: reads.value })}`),
+        fetchJson(
+          `v1/advice?${queryString({ n: replicaCountSelect.value, fresh: freshPercentInput.value, after: `${delayInput.value}ms`, reads: readPercentInput.value })}`,
+        ),
       (advice) => {
-        show(headline, answer(advice));
-        show(all, advice.cheapest && settings(advice));
+        show(headline, recommendation(advice));
+        show(settingsPanel, advice.cheapest && settingsCard(advice));
       },
     );
   }
 
-  async function tryOut() {
+  async function runTrial() {
     show(headline, note(`Writing ${TRIAL_WRITES} times to the bucket ${TRIAL_BUCKET} …`));
-    await writeTrials(Number(n.value)).finally(() => show(headline));
-    await ask();
+    await makeTrialWrites(Number(replicaCountSelect.value)).finally(() => show(headline));
+    await loadAdvice();
   }
 
-  const trials = h(
+  const trialButton = h(
     "button",
-    { type: "button", onclick: action(messages, tryOut) },
+    { type: "button", onclick: taskHandler(messages, runTrial) },
     `Make ${TRIAL_WRITES} trial writes`,
   );
   const form = h(
     "form",
-    { class: "row", onsubmit: ask },
-    field("Required fresh reads (%)", fresh),
-    field("Time after a write (ms)", after),
-    field("Share of reads (%)", reads),
-    field("Replicas (N)", n),
+    { class: "row", onsubmit: loadAdvice },
+    field("Required fresh reads (%)", freshPercentInput),
+    field("Time after a write (ms)", delayInput),
+    field("Share of reads (%)", readPercentInput),
+    field("Replicas (N)", replicaCountSelect),
     h("button", { class: "primary" }, "Advise"),
-    trials,
+    trialButton,
   );
   return {
-    element: h("div", { class: "stack" }, card("How fresh must reads be?", form, headline, messages), all),
-    opened: ask,
+    element: h("div", { class: "stack" }, card("How fresh must reads be?", form, headline, messages), settingsPanel),
+    onOpen: loadAdvice,
     update({ cluster }) {
-      const wanted = String(Math.min(Number(n.value) || 3, mostCopies(cluster)));
-      show(n, options(oneTo(mostCopies(cluster))));
-      if (n.value !== wanted) n.value = wanted;
-      trials.disabled = !may("write", TRIAL_BUCKET);
+      const replicaCount = String(Math.min(Number(replicaCountSelect.value) || 3, maxReplicaCount(cluster)));
+      show(replicaCountSelect, options(rangeFromOne(maxReplicaCount(cluster))));
+      if (replicaCountSelect.value !== replicaCount) replicaCountSelect.value = replicaCount;
+      trialButton.disabled = !hasRole("write", TRIAL_BUCKET);
     },
   };
 }

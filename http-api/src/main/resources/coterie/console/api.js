@@ -1,10 +1,10 @@
-// Speaks to the node that served the page, and knows what the caller may do.
+// Sends API requests to the node that served the page, and tracks the caller's token and roles.
 
-const TOKEN = "coterie-token";
-const PATIENCE_MILLIS = 15_000;
+const TOKEN_STORAGE_KEY = "coterie-token";
+const TIMEOUT_MILLIS = 15_000;
 const ROLES = ["read", "write", "admin"];
 
-/** A problem document of the API. */
+/** A failed API request. The status is the HTTP status, or 0 if the node did not respond. */
 export class Problem extends Error {
   /** @param {number} status @param {string} detail */
   constructor(status, detail) {
@@ -16,38 +16,38 @@ export class Problem extends Error {
 /** @type {{name: string, roles: string[]}} */
 export let caller = { name: "", roles: [] };
 
-export const hasToken = () => sessionStorage.getItem(TOKEN) !== null;
+export const hasToken = () => sessionStorage.getItem(TOKEN_STORAGE_KEY) !== null;
 
-/** Keeps a token until the tab is closed, or forgets it. @param {?string} token */
-export function keepToken(token) {
-  if (token === null) sessionStorage.removeItem(TOKEN);
-  else sessionStorage.setItem(TOKEN, token);
+/** Stores a token until the tab is closed; null removes the stored token. @param {?string} token */
+export function storeToken(token) {
+  if (token === null) sessionStorage.removeItem(TOKEN_STORAGE_KEY);
+  else sessionStorage.setItem(TOKEN_STORAGE_KEY, token);
 }
 
-export async function identify() {
-  caller = await json("v1/caller");
+export async function loadCaller() {
+  caller = await fetchJson("v1/caller");
 }
 
-/** Only greys out what the node would refuse anyway. @param {string} role */
-export function may(role, bucket = "*") {
+/** Used only to disable or hide controls; the node itself enforces roles. @param {string} role */
+export function hasRole(role, bucket = "*") {
   return caller.roles.some((grant) => {
-    const [has = "", pattern = "*"] = grant.split(":");
-    const buckets = new RegExp(`^${pattern.replaceAll(".", "\\.").replace(/\*+/g, ".*")}$`);
-    return ROLES.indexOf(has) >= ROLES.indexOf(role) && buckets.test(bucket);
+    const [grantedRole = "", pattern = "*"] = grant.split(":");
+    const bucketRegex = new RegExp(`^${pattern.replaceAll(".", "\\.").replace(/\*+/g, ".*")}$`);
+    return ROLES.indexOf(grantedRole) >= ROLES.indexOf(role) && bucketRegex.test(bucket);
   });
 }
 
 /**
- * Returns any answer. Paths are relative, so that the page also works below a proxy's prefix.
+ * Returns the response, whatever its status. Paths are relative, so that the page also works under a proxy's prefix.
  * @param {string} path @param {{method?: string, headers?: Record<string, string>, body?: BodyInit}} request
  */
 export async function send(path, request = {}) {
   const headers = new Headers(request.headers);
-  // Proves the origin where a proxy has changed the Host header.
+  // Proves that the request is same-origin, even if a proxy has changed the Host header.
   headers.set("Coterie-Console", "1");
-  if (hasToken()) headers.set("Authorization", `Bearer ${sessionStorage.getItem(TOKEN)}`);
+  if (hasToken()) headers.set("Authorization", `Bearer ${sessionStorage.getItem(TOKEN_STORAGE_KEY)}`);
   try {
-    return await fetch(path, { ...request, headers, cache: "no-store", signal: AbortSignal.timeout(PATIENCE_MILLIS) });
+    return await fetch(path, { ...request, headers, cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MILLIS) });
   } catch {
     throw new Problem(
       0,
@@ -56,40 +56,43 @@ export async function send(path, request = {}) {
   }
 }
 
-/** @param {Response} answer */
-export async function problemOf(answer) {
-  const document = await answer.json().catch(() => ({}));
-  const outcome = document.outcome === "unknown" ? " The write may have taken effect." : "";
-  return new Problem(answer.status, `${answer.status}: ${document.detail ?? answer.statusText}.${outcome}`);
+/** @param {Response} response */
+export async function parseProblem(response) {
+  const body = await response.json().catch(() => ({}));
+  const outcome = body.outcome === "unknown" ? " The write may have taken effect." : "";
+  return new Problem(response.status, `${response.status}: ${body.detail ?? response.statusText}.${outcome}`);
 }
 
-/** Returns an answer that is no problem. @type {typeof send} */
-export async function call(path, request) {
-  const answer = await send(path, request);
-  if (answer.status >= 400) throw await problemOf(answer);
-  return answer;
+/** Like `send`, but throws a Problem if the status is 400 or higher. @type {typeof send} */
+export async function sendChecked(path, request) {
+  const response = await send(path, request);
+  if (response.status >= 400) throw await parseProblem(response);
+  return response;
 }
 
 /** @param {Parameters<typeof send>} request */
-export const json = async (...request) => (await call(...request)).json();
+export const fetchJson = async (...request) => (await sendChecked(...request)).json();
 
-/** Nodes of version 0.2.0 take the `+` of URLSearchParams literally. @param {Record<string, string>} parameters */
-export const query = (parameters) =>
+/**
+ * Avoids URLSearchParams, which encodes a space as `+`: nodes of version 0.2.0 read that as a plus sign.
+ * @param {Record<string, string>} parameters
+ */
+export const queryString = (parameters) =>
   Object.entries(parameters)
     .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
     .join("&");
 
-/** Keys are written as listings have them: `%XX` stands for a byte. @param {string} key */
-const escaped = (key) => encodeURIComponent(key).replace(/%25([0-9A-Fa-f]{2})/g, "%$1");
+/** Preserves `%XX`, which stands for one byte of the key, as in key listings. @param {string} key */
+const encodeKey = (key) => encodeURIComponent(key).replace(/%25([0-9A-Fa-f]{2})/g, "%$1");
 
 /** @param {import("./types.js").Bucket} bucket @param {string=} key */
 export function pathOf(bucket, key) {
-  const parts = [encodeURIComponent(bucket.name), ...(key === undefined ? [] : [escaped(key)])];
-  const dots = parts.find((part) => /^(\.|%2e){1,2}$/i.test(part));
-  if (dots) throw new Error(`A browser cannot request the name '${dots}'. Use the command line.`);
-  return `v1/${bucket.strong ? "strong" : "kv"}/${parts.join("/")}`;
+  const segments = [encodeURIComponent(bucket.name), ...(key === undefined ? [] : [encodeKey(key)])];
+  const dotSegment = segments.find((segment) => /^(\.|%2e){1,2}$/i.test(segment));
+  if (dotSegment) throw new Error(`A browser cannot request the name '${dotSegment}'. Use the command line.`);
+  return `v1/${bucket.strong ? "strong" : "kv"}/${segments.join("/")}`;
 }
 
 /** @param {string} bucket @param {string} key @returns {Promise<import("./types.js").PreferenceList>} */
-export const preferenceList = (bucket, key, n = "") =>
-  json(`v1/cluster/preference-list?${query({ bucket, ...(n && { n }) })}&key=${escaped(key)}`);
+export const fetchPreferenceList = (bucket, key, n = "") =>
+  fetchJson(`v1/cluster/preference-list?${queryString({ bucket, ...(n && { n }) })}&key=${encodeKey(key)}`);

@@ -1,4 +1,4 @@
-// Builds and updates elements. All that comes from the cluster becomes text, never markup.
+// Builds and updates elements. Data from the cluster is always inserted as text, never as markup.
 
 /**
  * @typedef {Node | string | number | null | undefined | false} Leaf
@@ -6,77 +6,85 @@
  * @typedef {Record<string, string | number | boolean | null | undefined | ((event: any) => unknown)>} Attributes
  */
 
-const HANDLERS = ["onclick", "onsubmit", "oninput", "onfocus", "onkeydown", "onpointerenter"];
+const EVENT_HANDLER_NAMES = ["onclick", "onsubmit", "oninput", "onfocus", "onkeydown", "onpointerenter"];
 
 /** @param {Content[]} content */
-function nodes(content) {
+function toNodes(content) {
   return content
     .flat(3)
-    .filter((one) => one !== null && one !== undefined && one !== false)
-    .map((one) => (one instanceof Node ? one : new Text(String(one))));
+    .filter((item) => item !== null && item !== undefined && item !== false)
+    .map((item) => (item instanceof Node ? item : new Text(String(item))));
 }
 
 /** @template {Element} E @param {E} element @param {Attributes} attributes @param {Content[]} content */
-function fill(element, attributes, content) {
+function populate(element, attributes, content) {
   for (const [name, value] of Object.entries(attributes)) {
-    if (HANDLERS.includes(name)) Reflect.set(element, name, value);
+    if (EVENT_HANDLER_NAMES.includes(name)) Reflect.set(element, name, value);
     else if (value || value === 0 || value === "") element.setAttribute(name, value === true ? "" : String(value));
   }
-  for (const node of nodes(content)) element.append(node);
+  for (const node of toNodes(content)) element.append(node);
   return element;
 }
 
-/** @template {keyof HTMLElementTagNameMap} T @param {T} tag @param {Attributes} attributes @param {Content[]} content */
+/**
+ * Creates an HTML element.
+ * @template {keyof HTMLElementTagNameMap} T
+ * @param {T} tag
+ * @param {Attributes} attributes
+ * @param {Content[]} content
+ */
 export function h(tag, attributes = {}, ...content) {
-  return fill(document.createElement(tag), attributes, content);
+  return populate(document.createElement(tag), attributes, content);
 }
 
 /** @template {keyof SVGElementTagNameMap} T @param {T} tag @param {Attributes} attributes @param {Content[]} content */
 export function svg(tag, attributes = {}, ...content) {
-  return fill(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, content);
+  return populate(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes, content);
 }
 
 /**
- * Gives an element this content and changes only what differs, so that focus, selection and a screen reader's place
- * stay. Children are paired by their kind and not by their place, since others come and go before them.
+ * Sets an element's content, changing only what differs, to preserve focus, selection and a screen reader's position.
+ * Old and new children are matched by `matchKey`, not by index, because earlier children may be added or removed.
  * @param {Element} parent @param {Content[]} content
  */
 export function show(parent, ...content) {
-  const unpaired = Map.groupBy(parent.childNodes, kindOf);
-  const children = nodes(content).map((next) => patched(unpaired.get(kindOf(next))?.shift(), next));
-  [...unpaired.values()].flat().forEach((old) => old.remove());
-  let place = parent.firstChild;
+  const unmatchedChildren = Map.groupBy(parent.childNodes, matchKey);
+  const children = toNodes(content).map((newNode) =>
+    patchNode(unmatchedChildren.get(matchKey(newNode))?.shift(), newNode),
+  );
+  [...unmatchedChildren.values()].flat().forEach((oldNode) => oldNode.remove());
+  let cursor = parent.firstChild;
   for (const child of children) {
-    if (child === place) place = place.nextSibling;
-    else parent.insertBefore(child, place);
+    if (child === cursor) cursor = cursor.nextSibling;
+    else parent.insertBefore(child, cursor);
   }
 }
 
-/** A `data-key` makes a kind of its own, so that no focused button comes to mean something else. @param {Node} node */
-const kindOf = (node) => `${node.nodeName} ${node instanceof Element ? node.getAttribute("data-key") : ""}`;
+/** Includes `data-key`, so that a focused button is never reused for another action. @param {Node} node */
+const matchKey = (node) => `${node.nodeName} ${node instanceof Element ? node.getAttribute("data-key") : ""}`;
 
 /**
- * Returns the old node, made equal to the next one, or the next one if it has no pair.
- * @param {Node | undefined} old @param {Node} next
+ * Updates the old node to equal the new node and returns it. Returns the new node if there is no old node.
+ * @param {Node | undefined} oldNode @param {Node} newNode
  */
-function patched(old, next) {
-  if (old instanceof Text && next instanceof Text) {
-    if (old.data !== next.data) old.data = next.data;
-  } else if (old instanceof Element && next instanceof Element) {
-    for (const name of old.getAttributeNames()) {
-      if (!next.hasAttribute(name) && name !== "open") old.removeAttribute(name);
+function patchNode(oldNode, newNode) {
+  if (oldNode instanceof Text && newNode instanceof Text) {
+    if (oldNode.data !== newNode.data) oldNode.data = newNode.data;
+  } else if (oldNode instanceof Element && newNode instanceof Element) {
+    for (const name of oldNode.getAttributeNames()) {
+      if (!newNode.hasAttribute(name) && name !== "open") oldNode.removeAttribute(name);
     }
-    for (const { name, value } of next.attributes) {
-      if (old.getAttribute(name) !== value) old.setAttribute(name, value);
+    for (const { name, value } of newNode.attributes) {
+      if (oldNode.getAttribute(name) !== value) oldNode.setAttribute(name, value);
     }
-    for (const name of HANDLERS) Reflect.set(old, name, Reflect.get(next, name));
-    show(old, [...next.childNodes]);
+    for (const name of EVENT_HANDLER_NAMES) Reflect.set(oldNode, name, Reflect.get(newNode, name));
+    show(oldNode, [...newNode.childNodes]);
   }
-  return old ?? next;
+  return oldNode ?? newNode;
 }
 
-/** @param {Content} title @param {Content[]} content */
-export const card = (title, ...content) => h("section", { class: "card" }, h("h2", {}, title), ...content);
+/** @param {Content} rowHeader @param {Content[]} content */
+export const card = (rowHeader, ...content) => h("section", { class: "card" }, h("h2", {}, rowHeader), ...content);
 
 /** @param {Content[]} content */
 export const note = (...content) => h("p", { class: "quiet" }, ...content);
@@ -89,17 +97,17 @@ export const field = (label, control) =>
 export const options = (values) => values.map((value) => h("option", { "data-key": value }, value));
 
 /**
- * A table whose first column names its rows.
- * @param {string} name @param {string[]} head @param {Content[][]} rows
+ * Creates a table whose first column holds the row headers.
+ * @param {string} name @param {string[]} headers @param {Content[][]} rows
  */
-export function table(name, head, rows) {
-  const row = (/** @type {Content[]} */ [first, ...rest]) => {
-    const title = h("th", { scope: "row" }, first);
+export function table(name, headers, rows) {
+  const row = (/** @type {Content[]} */ [firstCell, ...otherCells]) => {
+    const rowHeader = h("th", { scope: "row" }, firstCell);
     return h(
       "tr",
-      { "data-key": title.textContent },
-      title,
-      rest.map((cell) => h("td", {}, cell)),
+      { "data-key": rowHeader.textContent },
+      rowHeader,
+      otherCells.map((cell) => h("td", {}, cell)),
     );
   };
   return h(
@@ -114,7 +122,7 @@ export function table(name, head, rows) {
         h(
           "tr",
           {},
-          head.map((text) => h("th", { scope: "col" }, text)),
+          headers.map((text) => h("th", { scope: "col" }, text)),
         ),
       ),
       h("tbody", {}, rows.map(row)),
@@ -123,47 +131,47 @@ export function table(name, head, rows) {
 }
 
 /** @param {unknown} failure */
-export const problem = (failure) =>
+export const errorMessage = (failure) =>
   h("p", { class: "problem" }, failure instanceof Error ? failure.message : String(failure));
 
 /**
- * Makes a handler of a task. What goes wrong is shown in the element, and a second click does nothing while the task
- * runs, so that nothing is written twice.
- * @param {Element} place @param {() => Promise<unknown>} task
+ * Wraps a task in an event handler that shows failures in `errorPanel`. Events are ignored while the task runs, so that
+ * a double click does not write twice.
+ * @param {Element} errorPanel @param {() => Promise<unknown>} task
  */
-export function action(place, task) {
-  let running = false;
+export function taskHandler(errorPanel, task) {
+  let isRunning = false;
   return async (/** @type {Event | undefined} */ event = undefined) => {
     event?.preventDefault();
-    if (running) return;
-    running = true;
-    show(place);
+    if (isRunning) return;
+    isRunning = true;
+    show(errorPanel);
     try {
       await task();
     } catch (failure) {
-      show(place, problem(failure));
+      show(errorPanel, errorMessage(failure));
     } finally {
-      running = false;
+      isRunning = false;
     }
   };
 }
 
 /**
- * Returns a loader that shows only what was asked for last, in whatever order the answers come.
- * @param {Element} place where a failure is shown
+ * Returns a loader that delivers only the result of its most recent request, even if responses arrive out of order.
+ * @param {Element} errorPanel
  */
-export function latest(place) {
-  let turn = 0;
-  /** @template T @param {() => Promise<T>} load @param {(loaded: T) => void} use */
-  return async (load, use) => {
-    const mine = ++turn;
+export function latestOnlyLoader(errorPanel) {
+  let latestRequestId = 0;
+  /** @template T @param {() => Promise<T>} load @param {(result: T) => void} onLoaded */
+  return async (load, onLoaded) => {
+    const requestId = ++latestRequestId;
     try {
-      const loaded = await load();
-      if (mine !== turn) return;
-      show(place);
-      use(loaded);
+      const result = await load();
+      if (requestId !== latestRequestId) return;
+      show(errorPanel);
+      onLoaded(result);
     } catch (failure) {
-      if (mine === turn) show(place, problem(failure));
+      if (requestId === latestRequestId) show(errorPanel, errorMessage(failure));
     }
   };
 }

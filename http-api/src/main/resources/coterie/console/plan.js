@@ -1,102 +1,103 @@
-// The dialog in which a change of the ring is first planned and then begun.
+// The dialog that previews the plan for a ring change and then starts the change.
 /** @import {Plan} from "./types.js" */
-import { json } from "./api.js";
-import { action, h, note, show, table } from "./dom.js";
-import { bytes, count, member } from "./words.js";
+import { fetchJson } from "./api.js";
+import { taskHandler, h, note, show, table } from "./dom.js";
+import { formatBytes, formatCount, memberLabel } from "./words.js";
 
 /**
- * @typedef {object} Wish
+ * @typedef {object} RingOperation
  * @property {string} title
  * @property {string} explanation
  * @property {HTMLElement[]} fields
- * @property {() => {method: string, path: string, body?: object, force?: boolean}} request as the fields say now
+ * @property {() => {method: string, path: string, body?: object, force?: boolean}} request builds the request from
+ *   the current values of the fields
  */
 
 /** @param {Plan} plan */
-function moves(plan) {
+function movesSummary(plan) {
   if (plan.moves.length === 0) return h("p", {}, "No data moves.");
-  const size = plan.estimatedBytes ? `, about ${bytes(plan.estimatedBytes)}` : "";
-  const routes = Map.groupBy(plan.moves, (move) => `${move.from} ${move.to}`);
+  const size = plan.estimatedBytes ? `, about ${formatBytes(plan.estimatedBytes)}` : "";
+  const movesByRoute = Map.groupBy(plan.moves, (move) => `${move.from} ${move.to}`);
   return [
-    h("p", {}, `${count(plan.moves.length, "replica")} will be copied${size}. The cluster stays available.`),
+    h("p", {}, `${formatCount(plan.moves.length, "replica")} will be copied${size}. The cluster stays available.`),
     table(
       "What moves",
       ["From", "To", "Partitions"],
-      [...routes].map(([ends, some]) => [
-        ...ends.split(" ").map(member),
-        some.map((move) => move.partition).join(", "),
+      [...movesByRoute].map(([route, moves]) => [
+        ...route.split(" ").map(memberLabel),
+        moves.map((move) => move.partition).join(", "),
       ]),
     ),
   ];
 }
 
-/** @param {Wish} wish @param {() => void} begun */
-export function plan(wish, begun) {
+/** @param {RingOperation} operation @param {() => void} onStarted */
+export function openPlanDialog(operation, onStarted) {
   const messages = h("div", { role: "alert" });
-  const outcome = h("div", { role: "status" });
-  const submit = h("button", { class: "primary" });
+  const planPanel = h("div", { role: "status" });
+  const submitButton = h("button", { class: "primary" });
   /** @type {?string} */
-  let shown = null;
+  let displayedMovesJson = null;
 
   /** @param {boolean} dryRun @returns {Promise<Plan>} */
-  function ask(dryRun) {
-    const { method, path, body, force } = wish.request();
-    return json(`${path}?dryRun=${dryRun}${force ? "&force=true" : ""}`, {
+  function sendRequest(dryRun) {
+    const { method, path, body, force } = operation.request();
+    return fetchJson(`${path}?dryRun=${dryRun}${force ? "&force=true" : ""}`, {
       method,
       body: body && JSON.stringify(body),
     });
   }
 
-  function forget() {
-    shown = null;
-    show(outcome);
-    show(submit, "Show the plan");
+  function resetPlan() {
+    displayedMovesJson = null;
+    show(planPanel);
+    show(submitButton, "Show the plan");
   }
 
-  // The plan is made again before the change, since the ring may have changed while it was read.
-  async function goOn() {
-    const asked = JSON.stringify(wish.request());
-    const planned = await ask(true);
-    if (asked !== JSON.stringify(wish.request()) || !dialog.open) return;
-    if (shown === JSON.stringify(planned.moves)) {
-      await ask(false);
+  // Repeats the dry run before starting, because the ring may have changed while the user was reading the plan.
+  async function previewOrStart() {
+    const requestJson = JSON.stringify(operation.request());
+    const plan = await sendRequest(true);
+    if (requestJson !== JSON.stringify(operation.request()) || !dialog.open) return;
+    if (displayedMovesJson === JSON.stringify(plan.moves)) {
+      await sendRequest(false);
       dialog.close();
-      begun();
+      onStarted();
       return;
     }
     show(
-      outcome,
-      shown !== null && h("p", { class: "warn" }, "The ring has changed, so the plan has changed too."),
-      moves(planned),
+      planPanel,
+      displayedMovesJson !== null && h("p", { class: "warn" }, "The ring has changed, so the plan has changed too."),
+      movesSummary(plan),
     );
-    show(submit, "Begin the change");
-    shown = JSON.stringify(planned.moves);
+    show(submitButton, "Begin the change");
+    displayedMovesJson = JSON.stringify(plan.moves);
   }
 
   /** @type {HTMLDialogElement} */
   const dialog = h(
     "dialog",
     { "aria-labelledby": "plan-title" },
-    h("h2", { id: "plan-title" }, wish.title),
-    note(wish.explanation),
+    h("h2", { id: "plan-title" }, operation.title),
+    note(operation.explanation),
     h(
       "form",
       {
-        onsubmit: action(messages, goOn),
-        oninput: forget,
-        // A double click or a held key must not begin what nobody has read.
+        onsubmit: taskHandler(messages, previewOrStart),
+        oninput: resetPlan,
+        // A double click or key repeat must not start the change before the user has read the plan.
         onclick: (/** @type {MouseEvent} */ event) =>
-          void (event.target === submit && event.detail > 1 && event.preventDefault()),
+          void (event.target === submitButton && event.detail > 1 && event.preventDefault()),
         onkeydown: (/** @type {KeyboardEvent} */ event) =>
           void (event.key === "Enter" && event.repeat && event.preventDefault()),
       },
-      h("div", { class: "row" }, wish.fields),
-      outcome,
+      h("div", { class: "row" }, operation.fields),
+      planPanel,
       messages,
-      h("p", { class: "row" }, submit, h("button", { type: "button", onclick: () => dialog.close() }, "Close")),
+      h("p", { class: "row" }, submitButton, h("button", { type: "button", onclick: () => dialog.close() }, "Close")),
     ),
   );
-  forget();
+  resetPlan();
   dialog.onclose = () => dialog.remove();
   document.body.append(dialog);
   dialog.showModal();

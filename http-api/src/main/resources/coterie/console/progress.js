@@ -1,10 +1,10 @@
-// The change of the ring that is under way.
+// The card that shows the progress of the current ring change.
 /** @import {Change} from "./types.js" */
 import { card, h, note } from "./dom.js";
-import { bytes, count, duration } from "./words.js";
+import { formatBytes, formatCount, formatDuration } from "./words.js";
 
 /** @type {Record<string, string>} */
-const STEPS = {
+const STEP_DESCRIPTIONS = {
   begin: "Step 1 of 2: the new replicas copy their data. Writes go to both old and new replicas.",
   switch: "Step 2 of 2: reads go to the new replicas, and the old replicas hand over their data.",
 };
@@ -12,25 +12,25 @@ const STEPS = {
 /** @param {Change} change @param {import("./dom.js").Content} [controls] */
 export function progressCard(change, controls) {
   const { progress } = change;
-  const made = progress ? progress.copiesTotal - progress.copiesLeft : 0;
+  const copiedCount = progress ? progress.copiesTotal - progress.copiesLeft : 0;
   return card(
     `In progress: ${change.kind} ${change.member}${change.by ? ` by ${change.by}` : ""}`,
-    h("p", {}, change.cancelled ? "The change was cancelled and is being undone." : STEPS[change.step]),
+    h("p", {}, change.cancelled ? "The change was cancelled and is being undone." : STEP_DESCRIPTIONS[change.step]),
     h("progress", {
       "aria-label": "Replicas copied",
       max: progress?.copiesTotal || null,
-      value: progress?.copiesTotal ? made : null,
+      value: progress?.copiesTotal ? copiedCount : null,
     }),
     progress &&
       note(
-        `${made} of ${count(progress.copiesTotal, "replica")} copied; ${count(progress.keys, "key")}, ${bytes(progress.bytes)}. `,
-        timeLeft(change, progress.secondsLeft),
+        `${copiedCount} of ${formatCount(progress.copiesTotal, "replica")} copied; ${formatCount(progress.keys, "key")}, ${formatBytes(progress.bytes)}. `,
+        describeRemainingTime(change, progress.secondsLeft),
       ),
     change.waitsFor.map(({ member, to, silentSeconds }) =>
       h(
         "p",
         { class: "warn" },
-        `Waiting for ${member} to ${to.replace("-", " ")}. It has been unreachable for ${duration(silentSeconds)}.`,
+        `Waiting for ${member} to ${to.replace("-", " ")}. It has been unreachable for ${formatDuration(silentSeconds)}.`,
       ),
     ),
     controls,
@@ -38,8 +38,8 @@ export function progressCard(change, controls) {
 }
 
 /** @param {Change} change @param {?number} seconds */
-function timeLeft(change, seconds) {
+function describeRemainingTime(change, seconds) {
   if (change.waitsFor.length > 0) return "The change is blocked.";
   if (seconds === null) return "An estimate of the remaining time follows once the first replicas are copied.";
-  return seconds > 0 ? `About ${duration(seconds)} left.` : "The step ends when all members have reached it.";
+  return seconds > 0 ? `About ${formatDuration(seconds)} left.` : "The step ends when all members have reached it.";
 }

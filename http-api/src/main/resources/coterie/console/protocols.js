@@ -1,49 +1,64 @@
-// The sequence charts of `coterie protocol`, step by step.
-/** @import {Play, PlayStep, View} from "./types.js" */
-import { json } from "./api.js";
-import { card, field, h, latest, note, options, show, svg } from "./dom.js";
+// The Protocols view: steps through the sequence charts of the `coterie protocol` command.
+/** @import {Scenario, ScenarioStep, View} from "./types.js" */
+import { fetchJson } from "./api.js";
+import { card, field, h, latestOnlyLoader, note, options, show, svg } from "./dom.js";
 
-const [LANE, ROW, TIP] = [52, 26, 6];
+const [LANE_WIDTH, ROW_HEIGHT, ARROWHEAD_LENGTH] = [52, 26, 6];
 
-/** @param {Play} play @param {string} lane */
-const x = (play, lane) => LANE * (play.lanes.indexOf(lane) + 0.5);
+/** @param {Scenario} scenario @param {string} lane */
+const laneX = (scenario, lane) => LANE_WIDTH * (scenario.lanes.indexOf(lane) + 0.5);
 
-/** @param {Play} play @param {import("./dom.js").Content[]} content */
-const lanes = (play, ...content) =>
-  svg("svg", { class: "lanes", width: LANE * play.lanes.length, height: ROW, "aria-hidden": "true" }, ...content);
+/** @param {Scenario} scenario @param {import("./dom.js").Content[]} content */
+const lanesSvg = (scenario, ...content) =>
+  svg(
+    "svg",
+    { class: "lanes", width: LANE_WIDTH * scenario.lanes.length, height: ROW_HEIGHT, "aria-hidden": "true" },
+    ...content,
+  );
 
-/** @param {Play} play @param {PlayStep} step */
-function mark(play, { from, to, lost }) {
-  const y = ROW / 2;
-  if (!play.lanes.includes(from)) return svg("path", { class: "all", d: `M 0 ${y} H ${LANE * play.lanes.length}` });
-  if (to === null) return svg("circle", { cx: x(play, from), cy: y, r: 4 });
-  const tip = x(play, to);
-  const back = TIP * Math.sign(x(play, from) - tip);
-  const head = lost
-    ? `M ${tip + back} ${y - 5} l ${2 * back} 10 m 0 -10 l ${-2 * back} 10`
-    : `M ${tip + back} ${y - 5} L ${tip} ${y} l ${back} 5`;
+/** @param {Scenario} scenario @param {ScenarioStep} step */
+function stepSymbol(scenario, { from, to, lost }) {
+  const y = ROW_HEIGHT / 2;
+  if (!scenario.lanes.includes(from))
+    return svg("path", { class: "all", d: `M 0 ${y} H ${LANE_WIDTH * scenario.lanes.length}` });
+  if (to === null) return svg("circle", { cx: laneX(scenario, from), cy: y, r: 4 });
+  const tipX = laneX(scenario, to);
+  const arrowheadOffset = ARROWHEAD_LENGTH * Math.sign(laneX(scenario, from) - tipX);
+  const arrowheadPath = lost
+    ? `M ${tipX + arrowheadOffset} ${y - 5} l ${2 * arrowheadOffset} 10 m 0 -10 l ${-2 * arrowheadOffset} 10`
+    : `M ${tipX + arrowheadOffset} ${y - 5} L ${tipX} ${y} l ${arrowheadOffset} 5`;
   return svg(
     "g",
     { class: lost ? "bad" : "message" },
-    svg("path", { class: lost && "lost", d: `M ${x(play, from)} ${y} H ${lost ? tip + 2 * back : tip}` }),
-    svg("path", { d: head }),
+    svg("path", {
+      class: lost && "lost",
+      d: `M ${laneX(scenario, from)} ${y} H ${lost ? tipX + 2 * arrowheadOffset : tipX}`,
+    }),
+    svg("path", { d: arrowheadPath }),
   );
 }
 
-/** @param {PlayStep} step */
-const who = ({ from, to, lost }) => (to === null ? from : `${from} to ${to}${lost ? ", lost" : ""}`);
+/** @param {ScenarioStep} step */
+const describeParticipants = ({ from, to, lost }) => (to === null ? from : `${from} to ${to}${lost ? ", lost" : ""}`);
 
-/** @param {Play} play @param {number} shown */
-function chart(play, shown) {
-  const lines = () =>
-    play.lanes.map((lane) => svg("line", { class: "lane", x1: x(play, lane), x2: x(play, lane), y2: ROW }));
-  const names = play.lanes.map((lane) => svg("text", { x: x(play, lane), y: 18 }, lane));
-  const row = (/** @type {PlayStep} */ step, /** @type {number} */ index) =>
+/** @param {Scenario} scenario @param {number} visibleStepCount */
+function sequenceChart(scenario, visibleStepCount) {
+  const laneLines = () =>
+    scenario.lanes.map((lane) =>
+      svg("line", { class: "lane", x1: laneX(scenario, lane), x2: laneX(scenario, lane), y2: ROW_HEIGHT }),
+    );
+  const laneLabels = scenario.lanes.map((lane) => svg("text", { x: laneX(scenario, lane), y: 18 }, lane));
+  const row = (/** @type {ScenarioStep} */ step, /** @type {number} */ index) =>
     h(
       "tr",
-      { "aria-current": index === shown - 1 && "step" },
+      { "aria-current": index === visibleStepCount - 1 && "step" },
       h("td", {}, step.millis || index + 1),
-      h("td", {}, lanes(play, lines(), mark(play, step)), h("span", { class: "unseen" }, who(step))),
+      h(
+        "td",
+        {},
+        lanesSvg(scenario, laneLines(), stepSymbol(scenario, step)),
+        h("span", { class: "unseen" }, describeParticipants(step)),
+      ),
       h("td", {}, step.text),
     );
   return h(
@@ -55,73 +70,85 @@ function chart(play, shown) {
       h(
         "tr",
         {},
-        h("th", {}, play.steps[0]?.millis ? "ms" : "Step"),
-        h("th", {}, lanes(play, names), h("span", { class: "unseen" }, "Sender and receiver")),
+        h("th", {}, scenario.steps[0]?.millis ? "ms" : "Step"),
+        h("th", {}, lanesSvg(scenario, laneLabels), h("span", { class: "unseen" }, "Sender and receiver")),
         h("th", {}, "Event"),
       ),
     ),
-    h("tbody", {}, play.steps.slice(0, shown).map(row)),
+    h("tbody", {}, scenario.steps.slice(0, visibleStepCount).map(row)),
   );
 }
 
 /** @returns {View} */
 export function protocolsView() {
   const messages = h("div", { role: "alert" });
-  const about = h("div");
-  const current = h("div", { role: "status" });
-  const drawing = h("div", { class: "scroll", tabindex: 0, role: "group", "aria-label": "Sequence chart" });
-  const protocol = h("select", { oninput: chooseProtocol });
-  const scenario = h("select", { oninput: () => go(1) });
+  const descriptionPanel = h("div");
+  const stepPanel = h("div", { role: "status" });
+  const chartPanel = h("div", { class: "scroll", tabindex: 0, role: "group", "aria-label": "Sequence chart" });
+  const protocolSelect = h("select", { oninput: onProtocolSelected });
+  const scenarioSelect = h("select", { oninput: () => goToStep(1) });
   /** @type {HTMLInputElement} */
-  const slider = h("input", { type: "range", min: 1, oninput: () => go(slider.valueAsNumber) });
-  const back = h("button", { onclick: () => go(slider.valueAsNumber - 1) }, "Back");
-  const forward = h("button", { class: "primary", onclick: () => go(slider.valueAsNumber + 1) }, "Forward");
-  /** @type {Play[]} */
-  let plays = [];
+  const slider = h("input", { type: "range", min: 1, oninput: () => goToStep(slider.valueAsNumber) });
+  const backButton = h("button", { onclick: () => goToStep(slider.valueAsNumber - 1) }, "Back");
+  const forwardButton = h("button", { class: "primary", onclick: () => goToStep(slider.valueAsNumber + 1) }, "Forward");
+  /** @type {Scenario[]} */
+  let scenarios = [];
 
-  function chooseProtocol() {
-    show(scenario, options(plays.filter((play) => play.protocol === protocol.value).map((play) => play.scenario)));
-    go(1);
+  function onProtocolSelected() {
+    show(
+      scenarioSelect,
+      options(
+        scenarios.filter((scenario) => scenario.protocol === protocolSelect.value).map((scenario) => scenario.scenario),
+      ),
+    );
+    goToStep(1);
   }
 
-  /** @param {number} wanted */
-  function go(wanted) {
-    const play = plays.find((one) => one.protocol === protocol.value && one.scenario === scenario.value);
-    const step = play?.steps[Math.min(wanted, play.steps.length) - 1];
-    if (!play || !step) return;
-    const last = play.steps.length;
-    const shown = Math.min(wanted, last);
-    slider.max = String(last);
-    slider.valueAsNumber = shown;
-    back.ariaDisabled = String(shown === 1);
-    forward.ariaDisabled = String(shown === last);
-    show(
-      about,
-      h("p", {}, play.title),
-      note(h("code", {}, `./coterie protocol ${play.protocol} --scenario ${play.scenario}`)),
+  /** @param {number} stepNumber */
+  function goToStep(stepNumber) {
+    const scenario = scenarios.find(
+      (candidate) => candidate.protocol === protocolSelect.value && candidate.scenario === scenarioSelect.value,
     );
-    show(drawing, chart(play, shown));
-    drawing.scrollTop = drawing.scrollHeight;
+    const step = scenario?.steps[Math.min(stepNumber, scenario.steps.length) - 1];
+    if (!scenario || !step) return;
+    const stepCount = scenario.steps.length;
+    const visibleStepCount = Math.min(stepNumber, stepCount);
+    slider.max = String(stepCount);
+    slider.valueAsNumber = visibleStepCount;
+    backButton.ariaDisabled = String(visibleStepCount === 1);
+    forwardButton.ariaDisabled = String(visibleStepCount === stepCount);
     show(
-      current,
-      h("p", {}, `Step ${shown} of ${last}. `, [who(step), step.text].filter(Boolean).join(": ")),
-      shown === last && [
+      descriptionPanel,
+      h("p", {}, scenario.title),
+      note(h("code", {}, `./coterie protocol ${scenario.protocol} --scenario ${scenario.scenario}`)),
+    );
+    show(chartPanel, sequenceChart(scenario, visibleStepCount));
+    chartPanel.scrollTop = chartPanel.scrollHeight;
+    show(
+      stepPanel,
+      h(
+        "p",
+        {},
+        `Step ${visibleStepCount} of ${stepCount}. `,
+        [describeParticipants(step), step.text].filter(Boolean).join(": "),
+      ),
+      visibleStepCount === stepCount && [
         h("h3", {}, "Outcome"),
         h(
           "ul",
           {},
-          play.ending.map((end) => h("li", {}, `${end.from} ${end.text}`)),
+          scenario.ending.map((outcome) => h("li", {}, `${outcome.from} ${outcome.text}`)),
         ),
       ],
     );
   }
 
-  latest(messages)(
-    () => json("console/protocols.json"),
-    (all) => {
-      plays = all;
-      show(protocol, options([...new Set(plays.map((play) => play.protocol))]));
-      chooseProtocol();
+  latestOnlyLoader(messages)(
+    () => fetchJson("console/protocols.json"),
+    (response) => {
+      scenarios = response;
+      show(protocolSelect, options([...new Set(scenarios.map((scenario) => scenario.protocol))]));
+      onProtocolSelected();
     },
   );
   return {
@@ -130,16 +157,22 @@ export function protocolsView() {
       { class: "columns aside" },
       card(
         "Scenario to play",
-        h("div", { class: "row" }, field("Protocol", protocol), field("Scenario", scenario)),
-        about,
+        h("div", { class: "row" }, field("Protocol", protocolSelect), field("Scenario", scenarioSelect)),
+        descriptionPanel,
         messages,
       ),
       card(
         "Messages",
-        h("p", { class: "row" }, back, forward, h("button", { onclick: () => go(Infinity) }, "To the end")),
+        h(
+          "p",
+          { class: "row" },
+          backButton,
+          forwardButton,
+          h("button", { onclick: () => goToStep(Infinity) }, "To the end"),
+        ),
         field("Step", slider),
-        drawing,
-        current,
+        chartPanel,
+        stepPanel,
       ),
     ),
   };

@@ -1,9 +1,9 @@
-// The ring: who holds each partition, how those replicas are, and where a key falls.
+// The Overview view: the members, each partition's replicas and their health, and a lookup of a key's partition.
 /** @import {PreferenceList, State, View} from "./types.js" */
-import { json, pathOf, preferenceList } from "./api.js";
-import { card, field, h, latest, note, options, show, svg, table } from "./dom.js";
+import { fetchJson, pathOf, fetchPreferenceList } from "./api.js";
+import { card, field, h, latestOnlyLoader, note, options, show, svg, table } from "./dom.js";
 import { progressCard } from "./progress.js";
-import { bytes, colour, count, member, zoneColour } from "./words.js";
+import { formatBytes, memberColour, formatCount, memberLabel, zoneColour } from "./words.js";
 
 const SIZE = 400;
 const BAND_RADIUS = 191;
@@ -11,146 +11,170 @@ const REPLICA_RADII = [172, 147, 122];
 const SHOWN_KEYS = 24;
 
 /** @type {Record<string, number>} */
-const ARROWS = { ArrowRight: 1, ArrowUp: 1, ArrowLeft: -1, ArrowDown: -1 };
+const ARROW_KEY_OFFSETS = { ArrowRight: 1, ArrowUp: 1, ArrowLeft: -1, ArrowDown: -1 };
 
-/** A partition's arc, clockwise from the top. @param {number} id @param {number} partitions @param {number} radius */
-function arc(id, partitions, radius) {
-  const gap = partitions > 256 ? 0 : Math.min(0.08, partitions / 800);
-  const point = (/** @type {number} */ at) => {
-    const angle = (2 * Math.PI * at) / partitions;
+/**
+ * Returns the SVG path of a partition's arc. Partitions run clockwise from the top.
+ * @param {number} id
+ * @param {number} partitionCount
+ * @param {number} radius
+ */
+function arcPath(id, partitionCount, radius) {
+  const gap = partitionCount > 256 ? 0 : Math.min(0.08, partitionCount / 800);
+  const pointAt = (/** @type {number} */ position) => {
+    const angle = (2 * Math.PI * position) / partitionCount;
     return `${(radius * Math.sin(angle)).toFixed(2)} ${(-radius * Math.cos(angle)).toFixed(2)}`;
   };
-  const via = `A ${radius} ${radius} 0 0 1`;
-  return `M ${point(id + gap)} ${via} ${point(id + 0.5)} ${via} ${point(id + 1 - gap)}`;
+  const arcCommand = `A ${radius} ${radius} 0 0 1`;
+  return `M ${pointAt(id + gap)} ${arcCommand} ${pointAt(id + 0.5)} ${arcCommand} ${pointAt(id + 1 - gap)}`;
 }
 
 /** @param {State} state @param {number} id */
-function partitionOf({ ring, safety }, id) {
+function partitionStatus({ ring, safety }, id) {
   const { preferenceList: replicas = [], writesAlso = [] } = ring.partitions[id] ?? {};
   const { missing = [], unverified = [] } = safety?.partitions[id] ?? {};
   const stateOf = (/** @type {string} */ node) =>
     missing.includes(node) ? "missing" : unverified.includes(node) ? "unverified" : "";
-  const sound = replicas.filter((node) => !stateOf(node)).length;
-  const others = writesAlso.filter((node) => !replicas.includes(node));
-  const health = sound === replicas.length ? "safe" : 2 * sound > replicas.length ? "degraded" : "at-risk";
-  const words = [
+  const healthyCount = replicas.filter((node) => !stateOf(node)).length;
+  const extraWriteTargets = writesAlso.filter((node) => !replicas.includes(node));
+  const health =
+    healthyCount === replicas.length ? "safe" : 2 * healthyCount > replicas.length ? "degraded" : "at-risk";
+  const statusLines = [
     ...replicas.filter(stateOf).map((node) => `${node} is ${stateOf(node)}`),
-    ...others.map((node) => `also written to ${node}`),
+    ...extraWriteTargets.map((node) => `also written to ${node}`),
   ];
-  if (!safety) return { replicas, stateOf, band: "quiet", words: ["waiting for its replicas"] };
-  return { replicas, stateOf, band: others.length > 0 && health !== "at-risk" ? "moving" : health, words };
+  if (!safety) return { replicas, stateOf, band: "quiet", statusLines: ["waiting for its replicas"] };
+  return {
+    replicas,
+    stateOf,
+    band: extraWriteTargets.length > 0 && health !== "at-risk" ? "moving" : health,
+    statusLines,
+  };
 }
 
-/** @param {State} state @param {boolean} byZone @param {(id: number) => void} point */
-function arcs(state, byZone, point) {
-  const zones = new Map(state.cluster.members.map((one) => [one.id, one.zone]));
-  const paint = (/** @type {string} */ node) => (byZone ? zoneColour(zones.get(node)) : colour(node));
-  const partitions = state.ring.partitions.length;
+/** @param {State} state @param {boolean} byZone @param {(id: number) => void} onSelectPartition */
+function partitionArcs(state, byZone, onSelectPartition) {
+  const zones = new Map(state.cluster.members.map((member) => [member.id, member.zone]));
+  const colourOf = (/** @type {string} */ node) => (byZone ? zoneColour(zones.get(node)) : memberColour(node));
+  const partitionCount = state.ring.partitions.length;
   return state.ring.partitions.map(({ id }) => {
-    const { replicas, stateOf, band } = partitionOf(state, id);
+    const { replicas, stateOf, band } = partitionStatus(state, id);
     return svg(
       "g",
-      { onpointerenter: () => point(id) },
-      svg("path", { class: `band ${band}`, d: arc(id, partitions, BAND_RADIUS) }),
-      replicas.map((node, place) =>
-        svg("path", { class: `${paint(node)} ${stateOf(node)}`, d: arc(id, partitions, REPLICA_RADII[place] ?? 0) }),
+      { onpointerenter: () => onSelectPartition(id) },
+      svg("path", { class: `band ${band}`, d: arcPath(id, partitionCount, BAND_RADIUS) }),
+      replicas.map((node, index) =>
+        svg("path", {
+          class: `${colourOf(node)} ${stateOf(node)}`,
+          d: arcPath(id, partitionCount, REPLICA_RADII[index] ?? 0),
+        }),
       ),
-      svg("path", { class: "target", d: arc(id, partitions, 151) }),
+      svg("path", { class: "target", d: arcPath(id, partitionCount, 151) }),
     );
   });
 }
 
 /** @param {State} state @param {boolean} byZone */
-function members({ cluster, storage }, byZone) {
+function membersCard({ cluster, storage }, byZone) {
   const usages = new Map(storage?.nodes.map((node) => [node.id, node.storage]));
-  const rows = cluster.members.map((one) => {
-    const usage = usages.get(one.id);
+  const rows = cluster.members.map((member) => {
+    const usage = usages.get(member.id);
     return [
-      byZone ? one.id : member(one.id),
-      h("bdi", { class: byZone && `member ${zoneColour(one.zone)}` }, one.zone),
-      one.reachable ? one.state : h("span", { class: "bad" }, `${one.state}, unreachable`),
-      one.partitions,
-      one.weight,
-      one.id === cluster.leader ? "leader" : one.voter ? "voter" : "non-voter",
+      byZone ? member.id : memberLabel(member.id),
+      h("bdi", { class: byZone && `member ${zoneColour(member.zone)}` }, member.zone),
+      member.reachable ? member.state : h("span", { class: "bad" }, `${member.state}, unreachable`),
+      member.partitions,
+      member.weight,
+      member.id === cluster.leader ? "leader" : member.voter ? "voter" : "non-voter",
       ...(usage
-        ? [usage.version, usage.keys.toLocaleString("en"), bytes(usage.diskBytes), bytes(usage.freeBytes)]
+        ? [usage.version, usage.keys.toLocaleString("en"), formatBytes(usage.diskBytes), formatBytes(usage.freeBytes)]
         : ["–", "–", "–", "–"]),
     ];
   });
-  const head = ["Member", "Zone", "State", "Partitions", "Weight", "Role in the metadata log"];
+  const headers = ["Member", "Zone", "State", "Partitions", "Weight", "Role in the metadata log"];
   return card(
     "Members",
-    table("Members", [...head, "Version", "Keys", "Disk used", "Disk free"], rows),
+    table("Members", [...headers, "Version", "Keys", "Disk used", "Disk free"], rows),
     note("Keys counts the replicas of ordinary keys on each member, including deleted keys that are not yet purged."),
   );
 }
 
-/** @param {(id: number) => void} point */
-function keyFinder(point) {
+/** @param {(id: number) => void} onSelectPartition */
+function keyFinder(onSelectPartition) {
   const messages = h("div", { role: "alert" });
-  const found = h("div", { role: "status" }, note("Type a key, or point at one of the bucket's keys."));
-  const known = h("datalist", { id: "ring-buckets" });
-  const keys = h("ul", { class: "keys" });
-  const bucket = h("input", { list: known.id, oninput: list });
+  const locationPanel = h("div", { role: "status" }, note("Type a key, or point at one of the bucket's keys."));
+  const bucketSuggestions = h("datalist", { id: "ring-buckets" });
+  const keyList = h("ul", { class: "keys" });
+  const bucketInput = h("input", { list: bucketSuggestions.id, oninput: listKeys });
   /** @type {HTMLInputElement} */
-  const key = h("input", { dir: "auto", oninput: () => key.value && locate(key.value) });
-  const locating = latest(messages);
-  const listing = latest(messages);
+  const keyInput = h("input", { dir: "auto", oninput: () => keyInput.value && locateKey(keyInput.value) });
+  const locationLoader = latestOnlyLoader(messages);
+  const listLoader = latestOnlyLoader(messages);
   /** @type {import("./types.js").Bucket[]} */
   let buckets = [];
 
   /** @param {string} name */
-  function locate(name) {
-    locating(
-      () => preferenceList(bucket.value, name),
-      (/** @type {PreferenceList} */ where) => {
-        point(where.partition);
+  function locateKey(name) {
+    locationLoader(
+      () => fetchPreferenceList(bucketInput.value, name),
+      (/** @type {PreferenceList} */ preferenceList) => {
+        onSelectPartition(preferenceList.partition);
         show(
-          found,
-          h("p", {}, h("bdi", {}, name), ` is in partition ${where.partition}.`),
-          h("p", {}, "Primaries: ", where.primaries.map(member)),
-          h("p", {}, "Fallbacks: ", where.fallbacks.length > 0 ? where.fallbacks.map(member) : "none"),
+          locationPanel,
+          h("p", {}, h("bdi", {}, name), ` is in partition ${preferenceList.partition}.`),
+          h("p", {}, "Primaries: ", preferenceList.primaries.map(memberLabel)),
+          h(
+            "p",
+            {},
+            "Fallbacks: ",
+            preferenceList.fallbacks.length > 0 ? preferenceList.fallbacks.map(memberLabel) : "none",
+          ),
         );
       },
     );
   }
 
-  function list() {
-    const chosen = buckets.find((one) => one.name === bucket.value);
+  function listKeys() {
+    const selectedBucket = buckets.find((bucket) => bucket.name === bucketInput.value);
     const button = (/** @type {string} */ name) =>
       h(
         "li",
         {},
         h(
           "button",
-          { dir: "auto", onpointerenter: () => locate(name), onfocus: () => locate(name), onclick: () => locate(name) },
+          {
+            dir: "auto",
+            onpointerenter: () => locateKey(name),
+            onfocus: () => locateKey(name),
+            onclick: () => locateKey(name),
+          },
           name,
         ),
       );
-    listing(
-      async () => (chosen ? json(`${pathOf(chosen)}?limit=${SHOWN_KEYS}`) : { keys: [] }),
-      (page) => show(keys, page.keys.map(button)),
+    listLoader(
+      async () => (selectedBucket ? fetchJson(`${pathOf(selectedBucket)}?limit=${SHOWN_KEYS}`) : { keys: [] }),
+      (page) => show(keyList, page.keys.map(button)),
     );
   }
 
   return {
     element: card(
       "Where is a key?",
-      h("div", { class: "row" }, field("Bucket", bucket), known, field("Key", key)),
-      keys,
-      found,
+      h("div", { class: "row" }, field("Bucket", bucketInput), bucketSuggestions, field("Key", keyInput)),
+      keyList,
+      locationPanel,
       messages,
     ),
-    opened: () =>
+    onOpen: () =>
       buckets.length > 0
-        ? list()
-        : listing(
-            () => json("v1/buckets"),
-            (all) => {
-              buckets = all.buckets;
-              show(known, options([...new Set(buckets.map((one) => one.name))]));
-              bucket.value ||= buckets[0]?.name ?? "carts";
-              list();
+        ? listKeys()
+        : listLoader(
+            () => fetchJson("v1/buckets"),
+            (response) => {
+              buckets = response.buckets;
+              show(bucketSuggestions, options([...new Set(buckets.map((bucket) => bucket.name))]));
+              bucketInput.value ||= buckets[0]?.name ?? "carts";
+              listKeys();
             },
           ),
   };
@@ -158,9 +182,9 @@ function keyFinder(point) {
 
 /** @returns {View} */
 export function ringView() {
-  const partitions = svg("g");
-  const pointer = svg("g", { "pointer-events": "none" });
-  const drawing = svg(
+  const arcsGroup = svg("g");
+  const selectionGroup = svg("g", { "pointer-events": "none" });
+  const ringSvg = svg(
     "svg",
     {
       class: "ring",
@@ -169,31 +193,31 @@ export function ringView() {
       role: "slider",
       "aria-label": "Partition",
       "aria-valuemin": 0,
-      onkeydown: step,
+      onkeydown: onKeyDown,
     },
-    partitions,
-    pointer,
+    arcsGroup,
+    selectionGroup,
   );
-  const byZone = h("input", { type: "checkbox", oninput: draw });
-  const change = h("div");
-  const list = h("div");
-  const finder = keyFinder(point);
+  const byZoneCheckbox = h("input", { type: "checkbox", oninput: render });
+  const progressPanel = h("div");
+  const membersPanel = h("div");
+  const finder = keyFinder(selectPartition);
   /** @type {State} */
   let state;
-  let chosen = 0;
+  let selectedPartition = 0;
 
   /** @param {number} id */
-  function point(id) {
-    chosen = id;
-    const all = state.ring.partitions.length;
-    const { replicas, words } = partitionOf(state, id);
-    const lines = words.length > 0 ? words : [`${count(replicas.length, "replica")}, all healthy`];
-    drawing.setAttribute("aria-valuemax", String(all - 1));
-    drawing.setAttribute("aria-valuenow", String(id));
-    drawing.setAttribute("aria-valuetext", `Partition ${id}: ${replicas.join(", ")}; ${lines.join("; ")}`);
+  function selectPartition(id) {
+    selectedPartition = id;
+    const partitionCount = state.ring.partitions.length;
+    const { replicas, statusLines } = partitionStatus(state, id);
+    const lines = statusLines.length > 0 ? statusLines : [`${formatCount(replicas.length, "replica")}, all healthy`];
+    ringSvg.setAttribute("aria-valuemax", String(partitionCount - 1));
+    ringSvg.setAttribute("aria-valuenow", String(id));
+    ringSvg.setAttribute("aria-valuetext", `Partition ${id}: ${replicas.join(", ")}; ${lines.join("; ")}`);
     show(
-      pointer,
-      svg("path", { class: "cursor", d: arc(id, all, 151) }),
+      selectionGroup,
+      svg("path", { class: "cursor", d: arcPath(id, partitionCount, 151) }),
       svg("text", { class: "quiet", y: -44 }, "partition"),
       svg("text", { class: "large", y: -14 }, id),
       svg("text", { y: 12 }, replicas.join(" · ")),
@@ -202,19 +226,19 @@ export function ringView() {
   }
 
   /** @param {KeyboardEvent} event */
-  function step(event) {
-    const all = state.ring.partitions.length;
-    const by = { ...ARROWS, Home: -chosen, End: -chosen - 1 }[event.key];
-    if (by === undefined) return;
+  function onKeyDown(event) {
+    const partitionCount = state.ring.partitions.length;
+    const offset = { ...ARROW_KEY_OFFSETS, Home: -selectedPartition, End: -selectedPartition - 1 }[event.key];
+    if (offset === undefined) return;
     event.preventDefault();
-    point((chosen + by + all) % all);
+    selectPartition((selectedPartition + offset + partitionCount) % partitionCount);
   }
 
-  function draw() {
-    show(partitions, arcs(state, byZone.checked, point));
-    point(chosen);
-    show(change, state.cluster.change && progressCard(state.cluster.change));
-    show(list, members(state, byZone.checked));
+  function render() {
+    show(arcsGroup, partitionArcs(state, byZoneCheckbox.checked, selectPartition));
+    selectPartition(selectedPartition);
+    show(progressPanel, state.cluster.change && progressCard(state.cluster.change));
+    show(membersPanel, membersCard(state, byZoneCheckbox.checked));
   }
 
   const legend = note(
@@ -230,19 +254,19 @@ export function ringView() {
     element: h(
       "div",
       { class: "stack" },
-      change,
-      list,
+      progressPanel,
+      membersPanel,
       h(
         "div",
         { class: "columns" },
-        card("Partitions", drawing, legend, field("Colour by zone", byZone)),
+        card("Partitions", ringSvg, legend, field("Colour by zone", byZoneCheckbox)),
         finder.element,
       ),
     ),
-    opened: finder.opened,
-    update(next) {
-      state = next;
-      draw();
+    onOpen: finder.onOpen,
+    update(newState) {
+      state = newState;
+      render();
     },
   };
 }

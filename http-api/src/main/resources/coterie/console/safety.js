@@ -1,50 +1,53 @@
-// Is my data safe? One answer, then why.
-/** @import {Partition, Round, Safety, Verdict, View} from "./types.js" */
-import { call, may } from "./api.js";
-import { action, card, h, note, show, table } from "./dom.js";
-import { bytes, count, duration, member } from "./words.js";
+// The Safety view: an overall verdict on whether the data is safe, followed by the reasons.
+/** @import {Partition, RepairRound, Safety, Verdict, View} from "./types.js" */
+import { sendChecked, hasRole } from "./api.js";
+import { taskHandler, card, h, note, show, table } from "./dom.js";
+import { formatBytes, formatCount, formatDuration, memberLabel } from "./words.js";
 
 /** @type {Record<Verdict, string>} */
-const MEANINGS = {
+const VERDICT_EXPLANATIONS = {
   safe: "Your data is safe.",
   unknown: "It is not known whether your data is safe.",
   degraded: "Your data has less redundancy than usual, but every key has a majority of healthy replicas.",
   "at-risk": "Your data is at risk: some keys have too few healthy replicas.",
 };
 
-/** The most serious cause and its remedy, then what it means, then the other causes. @param {Safety} safety */
-function summary({ verdict, reasons }) {
-  const others = verdict === "safe" ? reasons : reasons.slice(1);
+/**
+ * Shows the most serious reason with its remedy, an explanation of the verdict, and the other reasons.
+ * @param {Safety} safety
+ */
+function verdictCard({ verdict, reasons }) {
+  const otherReasons = verdict === "safe" ? reasons : reasons.slice(1);
   const headline = verdict === "safe" ? "Every replica is reachable and verified." : reasons[0]?.text;
   return card(
     h("span", { class: `answer ${verdict}` }, headline),
-    h("p", {}, MEANINGS[verdict]),
-    others.length > 0 &&
+    h("p", {}, VERDICT_EXPLANATIONS[verdict]),
+    otherReasons.length > 0 &&
       h(
         "ul",
         {},
-        others.map((reason) => h("li", {}, reason.text)),
+        otherReasons.map((reason) => h("li", {}, reason.text)),
       ),
   );
 }
 
-/** @param {?Round} round */
-function repair(round) {
+/** @param {?RepairRound} round */
+function describeRepairRound(round) {
   if (!round) return "";
   if (round.round === 0) return "no round yet";
   const stage = round.running ? `${round.exchangesDone} of ${round.exchangesTotal} compared` : "done";
-  return `round ${round.round}: ${stage}, ${count(round.keysRepaired, "key")} repaired`;
+  return `round ${round.round}: ${stage}, ${formatCount(round.keysRepaired, "key")} repaired`;
 }
 
 /** @param {Safety} safety */
-function hints(safety) {
+function hintsCard(safety) {
   const rows = safety.nodes.flatMap((node) =>
-    node.hints.map((kept) => [
-      member(kept.target),
-      member(node.id),
-      kept.hints,
-      bytes(kept.bytes),
-      duration(kept.oldestAgeSeconds),
+    node.hints.map((backlog) => [
+      memberLabel(backlog.target),
+      memberLabel(node.id),
+      backlog.hints,
+      formatBytes(backlog.bytes),
+      formatDuration(backlog.oldestAgeSeconds),
     ]),
   );
   return card(
@@ -55,37 +58,37 @@ function hints(safety) {
   );
 }
 
-/** Writes ascending numbers with runs shortened, such as "0–3, 7". @param {number[]} ids */
-function ranges(ids) {
+/** Collapses consecutive ascending numbers into ranges, such as "0–3, 7". @param {number[]} ids */
+function formatRanges(ids) {
   const runs = Map.groupBy(ids, (id, index) => id - index);
   return [...runs.values()].map((run) => (run.length > 1 ? `${run[0]}–${run.at(-1)}` : run[0])).join(", ");
 }
 
 /** @param {Partition} partition */
-const stateOf = ({ missing, unverified }) =>
+const describeFaults = ({ missing, unverified }) =>
   [
     ...missing.toSorted().map((id) => `${id} is missing`),
     ...unverified.toSorted().map((id) => `${id} is unverified`),
   ].join(", ");
 
 /** @param {Partition[]} group */
-function oldestComparison(group) {
-  const oldest = Math.min(...group.map((one) => (one.comparedAt ? Date.parse(one.comparedAt) : 0)));
+function oldestRepairTime(group) {
+  const oldest = Math.min(...group.map((partition) => (partition.comparedAt ? Date.parse(partition.comparedAt) : 0)));
   return oldest > 0 ? new Date(oldest).toLocaleString() : "not since startup or ring change";
 }
 
-/** @param {Partition[]} all */
-function partitions(all) {
-  const faults = (/** @type {Partition} */ one) => one.missing.length + one.unverified.length;
+/** @param {Partition[]} partitions */
+function partitionsCard(partitions) {
+  const faultCount = (/** @type {Partition} */ partition) => partition.missing.length + partition.unverified.length;
   const groups = Map.groupBy(
-    all.toSorted((one, other) => faults(other) - faults(one)),
-    stateOf,
+    partitions.toSorted((partition, otherPartition) => faultCount(otherPartition) - faultCount(partition)),
+    describeFaults,
   );
   const rows = [...groups].map(([state, group]) => [
     h("span", { class: state ? "warn" : "good" }, state || "All replicas are healthy"),
     group.length,
-    ranges(group.map((one) => one.id)),
-    oldestComparison(group),
+    formatRanges(group.map((partition) => partition.id)),
+    oldestRepairTime(group),
   ]);
   return card(
     "Partitions by state",
@@ -95,42 +98,42 @@ function partitions(all) {
 
 /** @param {() => Promise<void>} poll @returns {View} */
 export function safetyView(poll) {
-  const answer = h("div");
-  const members = h("div");
-  const kept = h("div");
-  const all = h("div");
+  const verdictPanel = h("div");
+  const repairPanel = h("div");
+  const hintsPanel = h("div");
+  const partitionsPanel = h("div");
   const messages = h("div", { role: "alert" });
-  const compare = h(
+  const repairButton = h(
     "button",
-    { onclick: action(messages, () => call("v1/anti-entropy", { method: "POST" }).then(poll)) },
+    { onclick: taskHandler(messages, () => sendChecked("v1/anti-entropy", { method: "POST" }).then(poll)) },
     "Start anti-entropy repair on this node",
   );
   return {
     element: h(
       "div",
       { class: "stack" },
-      answer,
-      h("div", { class: "columns" }, card("Repair", members, h("p", {}, compare), messages), kept),
-      all,
+      verdictPanel,
+      h("div", { class: "columns" }, card("Repair", repairPanel, h("p", {}, repairButton), messages), hintsPanel),
+      partitionsPanel,
     ),
     update({ safety }) {
-      compare.disabled = !may("admin");
-      if (!safety) return show(answer, note("Waiting for the members …"));
-      show(answer, summary(safety));
+      repairButton.disabled = !hasRole("admin");
+      if (!safety) return show(verdictPanel, note("Waiting for the members …"));
+      show(verdictPanel, verdictCard(safety));
       show(
-        members,
+        repairPanel,
         table(
           "Repair",
           ["Member", "Responding", "Anti-entropy repair"],
           safety.nodes.map((node) => [
-            member(node.id),
+            memberLabel(node.id),
             node.state === "ok" ? "yes" : h("span", { class: "bad" }, node.state),
-            repair(node.antiEntropy),
+            describeRepairRound(node.antiEntropy),
           ]),
         ),
       );
-      show(kept, hints(safety));
-      show(all, partitions(safety.partitions));
+      show(hintsPanel, hintsCard(safety));
+      show(partitionsPanel, partitionsCard(safety.partitions));
     },
   };
 }

@@ -1,10 +1,10 @@
-// DynamoDB tables with their indexes and items. The URL names the open table.
+// The Tables view: DynamoDB tables with their indexes and items. The URL holds the selected table.
 /** @import {View} from "./types.js" */
-import { Problem, query, send } from "./api.js";
-import { card, field, h, latest, note, show, table } from "./dom.js";
-import { count } from "./words.js";
+import { Problem, queryString, send } from "./api.js";
+import { card, field, h, latestOnlyLoader, note, show, table } from "./dom.js";
+import { formatCount } from "./words.js";
 
-const PAGE_ITEMS = 25;
+const ITEMS_PER_PAGE = 25;
 const MAX_COLUMNS = 8;
 const MAX_CELL_LENGTH = 48;
 
@@ -17,11 +17,11 @@ const MAX_CELL_LENGTH = 48;
  *   LocalSecondaryIndexes?: Index[], AttributeDefinitions: {AttributeName: string, AttributeType: string}[]}} Table
  */
 
-/** Nodes accept an access token in place of a signature. @param {string} operation @param {object} request */
-async function dynamo(operation, request) {
+/** Nodes accept an access token instead of an AWS signature. @param {string} operation @param {object} request */
+async function callDynamoDb(operation, request) {
   const headers = { "X-Amz-Target": `DynamoDB_20120810.${operation}`, "Content-Type": "application/x-amz-json-1.0" };
   const response = await send(".", { method: "POST", headers, body: JSON.stringify(request) }).catch(() => {
-    // The usual message for a POST speaks of a change, and this view only reads.
+    // The default message for a failed POST warns that a change may have been made, but this view only reads.
     throw new Problem(0, "This node is not responding.");
   });
   if (response.ok) return response.json();
@@ -30,133 +30,152 @@ async function dynamo(operation, request) {
 }
 
 /** @param {string=} after @returns {Promise<string[]>} */
-async function tableNames(after) {
-  const page = await dynamo("ListTables", { ExclusiveStartTableName: after });
-  return page.TableNames.concat(page.LastEvaluatedTableName ? await tableNames(page.LastEvaluatedTableName) : []);
+async function listTableNames(after) {
+  const page = await callDynamoDb("ListTables", { ExclusiveStartTableName: after });
+  return page.TableNames.concat(page.LastEvaluatedTableName ? await listTableNames(page.LastEvaluatedTableName) : []);
 }
 
-/** Numbers stay text, so none is rounded. @param {Attribute} attribute @returns {string} */
-function text(attribute) {
+/** Keeps numbers as strings to avoid rounding. @param {Attribute} attribute @returns {string} */
+function formatAttribute(attribute) {
   const [type, value] = Object.entries(attribute)[0] ?? [];
   if (type === "NULL") return "null";
-  if (type === "L") return `[${value.map(text).join(", ")}]`;
+  if (type === "L") return `[${value.map(formatAttribute).join(", ")}]`;
   if (type !== "M") return Array.isArray(value) ? `{${value.join(", ")}}` : String(value);
-  const fields = Object.entries(value).map(([name, inner]) => `${name}: ${text(inner)}`);
+  const fields = Object.entries(value).map(([name, nestedAttribute]) => `${name}: ${formatAttribute(nestedAttribute)}`);
   return `{${fields.join(", ")}}`;
 }
 
 /** @param {Item} item @param {string} name */
-function cell(item, name) {
-  const full = Object.hasOwn(item, name) ? text(item[name] ?? {}) : "";
-  return full.length > MAX_CELL_LENGTH ? `${full.slice(0, MAX_CELL_LENGTH)}…` : full;
+function cellText(item, name) {
+  const fullText = Object.hasOwn(item, name) ? formatAttribute(item[name] ?? {}) : "";
+  return fullText.length > MAX_CELL_LENGTH ? `${fullText.slice(0, MAX_CELL_LENGTH)}…` : fullText;
 }
 
-/** @param {Table} described @param {string} name */
-const typeOf = (described, name) =>
-  described.AttributeDefinitions.find((one) => one.AttributeName === name)?.AttributeType ?? "S";
+/** @param {Table} tableDescription @param {string} name */
+const attributeType = (tableDescription, name) =>
+  tableDescription.AttributeDefinitions.find((definition) => definition.AttributeName === name)?.AttributeType ?? "S";
 
-/** @param {Table} described */
-function schema(described) {
+/** @param {Table} tableDescription */
+function schemaTable(tableDescription) {
   /** @param {string} name @param {string} kind @param {KeySchema} keys */
-  const row = (name, kind, keys, status = described.TableStatus) => {
+  const row = (name, kind, keys, status = tableDescription.TableStatus) => {
     const [partition, sort] = ["HASH", "RANGE"].map((type) =>
       keys
         .filter((key) => key.KeyType === type)
-        .map((key) => `${key.AttributeName} (${typeOf(described, key.AttributeName)})`)
+        .map((key) => `${key.AttributeName} (${attributeType(tableDescription, key.AttributeName)})`)
         .join(", "),
     );
     return [name, kind, partition, sort || "–", status.toLowerCase()];
   };
-  /** @param {string} kind @param {Index[]} all */
-  const indexes = (kind, all = []) => all.map((one) => row(one.IndexName, kind, one.KeySchema, one.IndexStatus));
+  /** @param {string} kind @param {Index[]} indexes */
+  const indexRows = (kind, indexes = []) =>
+    indexes.map((index) => row(index.IndexName, kind, index.KeySchema, index.IndexStatus));
   return table(
     "Keys and indexes",
     ["Name", "Kind", "Partition key", "Sort key", "Status"],
     [
-      row(described.TableName, "table", described.KeySchema),
-      ...indexes("global index", described.GlobalSecondaryIndexes),
-      ...indexes("local index", described.LocalSecondaryIndexes),
+      row(tableDescription.TableName, "table", tableDescription.KeySchema),
+      ...indexRows("global index", tableDescription.GlobalSecondaryIndexes),
+      ...indexRows("local index", tableDescription.LocalSecondaryIndexes),
     ],
   );
 }
 
-/** @param {Table} described */
-function itemBrowser(described) {
-  const keys = described.KeySchema.map((key) => key.AttributeName);
-  const [partitionKey = ""] = keys;
-  const wanted = h("input", { dir: "auto", placeholder: "all" });
-  const list = h("div");
-  const detail = h("div");
-  const loading = latest(list);
+/** @param {Table} tableDescription */
+function itemBrowser(tableDescription) {
+  const keyNames = tableDescription.KeySchema.map((key) => key.AttributeName);
+  const [partitionKey = ""] = keyNames;
+  const partitionKeyInput = h("input", { dir: "auto", placeholder: "all" });
+  const itemsPanel = h("div");
+  const detailPanel = h("div");
+  const itemsLoader = latestOnlyLoader(itemsPanel);
 
-  /** @param {string} partition empty to scan @param {Item[]} before @param {Item=} start */
-  function load(partition, before = [], start) {
-    const page = { TableName: described.TableName, Limit: PAGE_ITEMS, ExclusiveStartKey: start };
+  /**
+   * @param {string} partitionValue empty to scan the whole table
+   * @param {Item[]} previousItems
+   * @param {Item=} startKey
+   */
+  function loadItems(partitionValue, previousItems = [], startKey) {
+    const pageRequest = { TableName: tableDescription.TableName, Limit: ITEMS_PER_PAGE, ExclusiveStartKey: startKey };
     const condition = {
       KeyConditionExpression: "#key = :key",
       ExpressionAttributeNames: { "#key": partitionKey },
-      ExpressionAttributeValues: { ":key": { [typeOf(described, partitionKey)]: partition } },
+      ExpressionAttributeValues: { ":key": { [attributeType(tableDescription, partitionKey)]: partitionValue } },
     };
-    show(detail);
-    loading(
-      () => (partition ? dynamo("Query", { ...page, ...condition }) : dynamo("Scan", page)),
-      (found) => {
-        draw(partition, [...before, ...found.Items], found.LastEvaluatedKey);
-        if (start) list.querySelectorAll("button")[before.length]?.focus();
+    show(detailPanel);
+    itemsLoader(
+      () =>
+        partitionValue ? callDynamoDb("Query", { ...pageRequest, ...condition }) : callDynamoDb("Scan", pageRequest),
+      (response) => {
+        renderItems(partitionValue, [...previousItems, ...response.Items], response.LastEvaluatedKey);
+        if (startKey) itemsPanel.querySelectorAll("button")[previousItems.length]?.focus();
       },
     );
   }
 
-  /** @param {string} partition @param {Item[]} items @param {Item=} next */
-  function draw(partition, items, next) {
-    const columns = [...new Set([...keys, ...items.flatMap(Object.keys).sort()])].slice(0, MAX_COLUMNS);
+  /** @param {string} partitionValue @param {Item[]} items @param {Item=} nextKey */
+  function renderItems(partitionValue, items, nextKey) {
+    const columns = [...new Set([...keyNames, ...items.flatMap(Object.keys).sort()])].slice(0, MAX_COLUMNS);
     const rows = items.map((item, index) => [
-      ...columns.map((name) => h("bdi", {}, cell(item, name))),
-      h("button", { "aria-label": `Show item ${index + 1}`, onclick: () => open(item) }, "Show"),
+      ...columns.map((name) => h("bdi", {}, cellText(item, name))),
+      h("button", { "aria-label": `Show item ${index + 1}`, onclick: () => showItem(item) }, "Show"),
     ]);
     show(
-      list,
+      itemsPanel,
       items.length > 0 && table("Items", [...columns, "Whole item"], rows),
-      note(count(items.length, "item"), next ? " so far." : "."),
-      next && h("button", { onclick: () => load(partition, items, next) }, "More items"),
+      note(formatCount(items.length, "item"), nextKey ? " so far." : "."),
+      nextKey && h("button", { onclick: () => loadItems(partitionValue, items, nextKey) }, "More items"),
     );
   }
 
   /** @param {Item} item */
-  function open(item) {
-    show(detail, card("Item", h("pre", { class: "value", tabindex: 0 }, JSON.stringify(item, null, 2))));
-    detail.querySelector("pre")?.focus();
+  function showItem(item) {
+    show(detailPanel, card("Item", h("pre", { class: "value", tabindex: 0 }, JSON.stringify(item, null, 2))));
+    detailPanel.querySelector("pre")?.focus();
   }
 
-  const onsubmit = (/** @type {Event} */ event) => (event.preventDefault(), load(wanted.value));
-  const form = h("form", { class: "row", onsubmit }, field("Partition key", wanted), h("button", {}, "Find"));
-  load("");
-  return [card("Items", form, list), detail];
+  const onsubmit = (/** @type {Event} */ event) => (event.preventDefault(), loadItems(partitionKeyInput.value));
+  const form = h(
+    "form",
+    { class: "row", onsubmit },
+    field("Partition key", partitionKeyInput),
+    h("button", {}, "Find"),
+  );
+  loadItems("");
+  return [card("Items", form, itemsPanel), detailPanel];
 }
 
 /** @returns {View} */
 export function tablesView() {
-  const names = h("div");
-  const detail = h("div", { class: "stack" });
-  const [listing, describing] = [latest(names), latest(detail)];
+  const namesPanel = h("div");
+  const detailPanel = h("div", { class: "stack" });
+  const [namesLoader, descriptionLoader] = [latestOnlyLoader(namesPanel), latestOnlyLoader(detailPanel)];
 
-  /** @param {string[]} all */
-  function draw(all) {
-    const chosen = new URLSearchParams(location.hash.split("?")[1]).get("table") ?? all[0];
+  /** @param {string[]} tableNames */
+  function renderTables(tableNames) {
+    const selectedTable = new URLSearchParams(location.hash.split("?")[1]).get("table") ?? tableNames[0];
     const link = (/** @type {string} */ name) =>
-      h("a", { href: `#tables?${query({ table: name })}`, "aria-current": name === chosen && "true" }, name);
+      h(
+        "a",
+        { href: `#tables?${queryString({ table: name })}`, "aria-current": name === selectedTable && "true" },
+        name,
+      );
     show(
-      names,
-      all.length > 0 ? h("p", { class: "row" }, all.map(link)) : note("There is no table that you may read."),
+      namesPanel,
+      tableNames.length > 0
+        ? h("p", { class: "row" }, tableNames.map(link))
+        : note("There is no table that you may read."),
     );
-    describing(
-      async () => chosen && dynamo("DescribeTable", { TableName: chosen }),
-      (found) => found && detail.replaceChildren(card(chosen, schema(found.Table)), ...itemBrowser(found.Table)),
+    descriptionLoader(
+      async () => selectedTable && callDynamoDb("DescribeTable", { TableName: selectedTable }),
+      (response) =>
+        response &&
+        detailPanel.replaceChildren(card(selectedTable, schemaTable(response.Table)), ...itemBrowser(response.Table)),
     );
   }
 
   return {
-    opened: () => listing(tableNames, draw),
-    element: h("div", { class: "stack" }, card("Tables", names), detail),
+    onOpen: () => namesLoader(listTableNames, renderTables),
+    element: h("div", { class: "stack" }, card("Tables", namesPanel), detailPanel),
   };
 }

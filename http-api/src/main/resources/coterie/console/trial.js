@@ -1,9 +1,9 @@
-// Reads and writes with any N, R and W: who answered when, and what became of each replica.
-/** @import {Step, View} from "./types.js" @import {Held} from "./values.js" */
-import { may, pathOf, preferenceList, problemOf, send } from "./api.js";
-import { action, card, field, h, latest, note, options, problem, show, svg, table } from "./dom.js";
-import { OBJECT_DOCUMENT, heldOf } from "./values.js";
-import { colour, count, member, mostCopies, number, oneTo } from "./words.js";
+// The "Try N, R, W" view: sends a read or write, then shows when each replica responded and how its value changed.
+/** @import {RequestStep, View} from "./types.js" @import {KeyState} from "./values.js" */
+import { hasRole, pathOf, fetchPreferenceList, parseProblem, send } from "./api.js";
+import { taskHandler, card, field, h, latestOnlyLoader, note, options, errorMessage, show, svg, table } from "./dom.js";
+import { ACCEPT_OBJECT_DOCUMENT, parseKeyState } from "./values.js";
+import { memberColour, formatCount, memberLabel, maxReplicaCount, formatNumber, rangeFromOne } from "./words.js";
 
 export const TRIAL_BUCKET = "coterie-trial";
 
@@ -11,61 +11,71 @@ const TIMEOUT_MILLIS = "2000";
 const SHOWN_FALLBACKS = 3;
 const SHOWN_CHARACTERS = 40;
 
-/** Read repair follows the answer within milliseconds, long before the next poll. */
-const SECOND_LOOK_MILLIS = 300;
+/** Read repair runs within milliseconds of the response, so replicas are reread without waiting for the next poll. */
+const REFRESH_DELAY_MILLIS = 300;
 
 /**
- * One request, and what each node held before it; null where it did not answer.
- * @typedef {{path: string, wrote: boolean, primaries: string[], nodes: string[], steps: Step[], before: (?Held)[]}} Trial
+ * One request. `statesBefore` holds the key's state on each node before the request, or null if that read failed.
+ * @typedef {{path: string, isWrite: boolean, primaries: string[], nodes: string[], steps: RequestStep[],
+ *   statesBefore: (?KeyState)[]}} Trial
  */
 
-/** Asks each node alone, which repairs nothing. @param {string} path @param {string[]} nodes */
-function look(path, nodes) {
-  const headers = { ...OBJECT_DOCUMENT, "Coterie-Timeout-Ms": "500" };
-  const one = async (/** @type {string} */ node) =>
-    heldOf({ name: "", strong: false }, await send(`${path}?replica=${node}`, { headers }));
-  return Promise.all(nodes.map((node) => one(node).catch(() => null)));
+/**
+ * Reads each node's own copy of the key, which does not trigger read repair.
+ * @param {string} path
+ * @param {string[]} nodes
+ */
+function readReplicas(path, nodes) {
+  const headers = { ...ACCEPT_OBJECT_DOCUMENT, "Coterie-Timeout-Ms": "500" };
+  const readReplica = async (/** @type {string} */ node) =>
+    parseKeyState({ name: "", strong: false }, await send(`${path}?replica=${node}`, { headers }));
+  return Promise.all(nodes.map((node) => readReplica(node).catch(() => null)));
 }
 
-/** @param {?Held=} held */
-function shown(held) {
-  if (!held) return h("span", { class: "bad" }, "no response");
-  if (held.values.length === 0) return "nothing";
-  return held.values.map((value, index) => [
+/** @param {?KeyState=} keyState */
+function valuesPreview(keyState) {
+  if (!keyState) return h("span", { class: "bad" }, "no response");
+  if (keyState.values.length === 0) return "nothing";
+  return keyState.values.map((value, index) => [
     index > 0 && " and ",
     h("bdi", {}, value.text?.slice(0, SHOWN_CHARACTERS) ?? (value.bytes ? "bytes" : "a delete")),
   ]);
 }
 
-const dots = (/** @type {?Held=} */ held) => held?.values.map((value) => value.dot).join();
+const siblingDots = (/** @type {?KeyState=} */ keyState) => keyState?.values.map((value) => value.dot).join();
 
-/** @param {Step} step */
-function what({ step }) {
+/** @param {RequestStep} step */
+function describeStep({ step }) {
   const [verb, , primary] = step.split(" ");
   if (primary) return `${verb}, as a fallback for ${primary}`;
   return { hint: "hint stored for this node", hedge: "hedged read", coordinate: "coordinate the write" }[step] ?? step;
 }
 
-/** @param {Step[]} steps */
+/** @param {RequestStep[]} steps */
 function timeline(steps) {
-  const end = Math.max(1, ...steps.map((step) => step.atMicros + (step.micros ?? 0)));
+  const endMicros = Math.max(1, ...steps.map((step) => step.atMicros + (step.micros ?? 0)));
   const rows = steps.map((step) => {
     const isPending = step.answer === "pending";
-    const micros = isPending ? end - step.atMicros : (step.micros ?? 0);
+    const micros = isPending ? endMicros - step.atMicros : (step.micros ?? 0);
     const bar = svg("rect", {
       class: isPending && "pending",
-      x: (99 * step.atMicros) / end,
-      width: Math.max(1, (99 * micros) / end),
+      x: (99 * step.atMicros) / endMicros,
+      width: Math.max(1, (99 * micros) / endMicros),
       height: 1,
     });
     return [
-      member(step.to),
-      what(step),
+      memberLabel(step.to),
+      describeStep(step),
       isPending ? "not waited for" : h("span", { class: step.answer === "ok" ? "good" : "bad" }, step.answer),
-      step.micros ? `${number((step.atMicros + step.micros) / 1000)}\u00a0ms` : "",
+      step.micros ? `${formatNumber((step.atMicros + step.micros) / 1000)}\u00a0ms` : "",
       svg(
         "svg",
-        { class: `span ${colour(step.to)}`, viewBox: "0 0 100 1", preserveAspectRatio: "none", "aria-hidden": "true" },
+        {
+          class: `span ${memberColour(step.to)}`,
+          viewBox: "0 0 100 1",
+          preserveAspectRatio: "none",
+          "aria-hidden": "true",
+        },
         bar,
       ),
     ];
@@ -73,27 +83,38 @@ function timeline(steps) {
   return table("Replica responses", ["Node", "Request", "Response", "Time", "Timeline"], rows);
 }
 
-/** @param {Trial} trial @param {string} node @param {?Held=} before @param {?Held=} now @param {boolean} [isAlone] */
-function fate(trial, node, before, now, isAlone) {
-  if (!now) return "";
+/**
+ * @param {Trial} trial
+ * @param {string} node
+ * @param {?KeyState=} stateBefore
+ * @param {?KeyState=} currentState
+ * @param {boolean} [primariesDiffer]
+ */
+function describeReplicaChange(trial, node, stateBefore, currentState, primariesDiffer) {
+  if (!currentState) return "";
   if (!trial.primaries.includes(node))
-    return now.values.length > 0 ? "stores it as a hint" : before?.values.length ? "delivered its hint" : "";
-  if (dots(before) === dots(now))
-    return isAlone ? h("span", { class: "warn" }, "differs from the others") : "unchanged";
-  const stored = trial.steps.some((step) => step.to === node && step.step === "store" && step.answer === "ok");
-  if (trial.wrote && stored) return "stored it before the response";
-  return h("span", { class: "good" }, trial.wrote ? "caught up after the response" : "repaired");
+    return currentState.values.length > 0
+      ? "stores it as a hint"
+      : stateBefore?.values.length
+        ? "delivered its hint"
+        : "";
+  if (siblingDots(stateBefore) === siblingDots(currentState))
+    return primariesDiffer ? h("span", { class: "warn" }, "differs from the others") : "unchanged";
+  const wasStored = trial.steps.some((step) => step.to === node && step.step === "store" && step.answer === "ok");
+  if (trial.isWrite && wasStored) return "stored it before the response";
+  return h("span", { class: "good" }, trial.isWrite ? "caught up after the response" : "repaired");
 }
 
-/** @param {Trial} trial @param {(?Held)[]} now */
-function replicas(trial, now) {
-  const differ = new Set(now.slice(0, trial.primaries.length).filter(Boolean).map(dots)).size > 1;
+/** @param {Trial} trial @param {(?KeyState)[]} currentStates */
+function replicasCard(trial, currentStates) {
+  const primariesDiffer =
+    new Set(currentStates.slice(0, trial.primaries.length).filter(Boolean).map(siblingDots)).size > 1;
   const rows = trial.nodes.map((node, index) => [
-    member(node),
+    memberLabel(node),
     trial.primaries.includes(node) ? "primary" : "fallback",
-    shown(trial.before[index]),
-    shown(now[index]),
-    fate(trial, node, trial.before[index], now[index], differ),
+    valuesPreview(trial.statesBefore[index]),
+    valuesPreview(currentStates[index]),
+    describeReplicaChange(trial, node, trial.statesBefore[index], currentStates[index], primariesDiffer),
   ]);
   return card(
     "Replica contents",
@@ -104,135 +125,144 @@ function replicas(trial, now) {
 /** @returns {View} */
 export function trialView() {
   const messages = h("div", { role: "alert" });
-  const outcome = h("div", { role: "status" });
-  const steps = h("div");
-  const holdings = h("div");
-  const meaning = note();
-  const bucket = h("input", { required: true, value: TRIAL_BUCKET, oninput: offer });
-  const key = h("input", { required: true, dir: "auto", value: "tea" });
-  const value = h("input", { dir: "auto", value: "cup 1" });
-  const [n, r, w] = [h("select", { oninput: offer }), h("select", { oninput: offer }), h("select", { oninput: offer })];
-  const quorum = h("select", { oninput: offer }, options(["sloppy", "strict"]));
-  const follows = h("input", { type: "checkbox", checked: true });
-  const writeButton = h("button", { class: "primary", onclick: () => void (writes = true) }, "Write");
-  const looking = latest(messages);
-  /** The context of the last answer for each key. @type {Map<string, string>} */
+  const outcomePanel = h("div", { role: "status" });
+  const timelinePanel = h("div");
+  const replicasPanel = h("div");
+  const quorumNote = note();
+  const bucketInput = h("input", { required: true, value: TRIAL_BUCKET, oninput: updateControls });
+  const keyInput = h("input", { required: true, dir: "auto", value: "tea" });
+  const valueInput = h("input", { dir: "auto", value: "cup 1" });
+  const [nSelect, rSelect, wSelect] = [
+    h("select", { oninput: updateControls }),
+    h("select", { oninput: updateControls }),
+    h("select", { oninput: updateControls }),
+  ];
+  const quorumSelect = h("select", { oninput: updateControls }, options(["sloppy", "strict"]));
+  const useContextCheckbox = h("input", { type: "checkbox", checked: true });
+  const writeButton = h("button", { class: "primary", onclick: () => void (isWriteRequested = true) }, "Write");
+  const replicasLoader = latestOnlyLoader(messages);
+  /** The most recently returned context of each key, by request path. @type {Map<string, string>} */
   const contexts = new Map();
   /** @type {Trial | undefined} */
   let trial;
-  let writes = true;
-  let copies = 1;
+  let isWriteRequested = true;
+  let maxReplicas = 1;
 
-  /** @param {HTMLSelectElement} select @param {number} most @param {number} usual */
-  function limit(select, most, usual) {
-    const wanted = Math.min(Number(select.value) || usual, most);
-    show(select, options(oneTo(most)));
-    if (select.value !== String(wanted)) select.value = String(wanted);
+  /** @param {HTMLSelectElement} select @param {number} maximum @param {number} defaultValue */
+  function limitOptions(select, maximum, defaultValue) {
+    const selectedValue = Math.min(Number(select.value) || defaultValue, maximum);
+    show(select, options(rangeFromOne(maximum)));
+    if (select.value !== String(selectedValue)) select.value = String(selectedValue);
   }
 
-  function offer() {
-    limit(n, copies, 3);
-    limit(r, Number(n.value), 2);
-    limit(w, Number(n.value), 2);
-    writeButton.disabled = !may("write", bucket.value);
-    const overlaps = Number(r.value) + Number(w.value) > Number(n.value);
-    const unless = quorum.value === "sloppy" ? ", unless fallback nodes were used" : "";
+  function updateControls() {
+    limitOptions(nSelect, maxReplicas, 3);
+    limitOptions(rSelect, Number(nSelect.value), 2);
+    limitOptions(wSelect, Number(nSelect.value), 2);
+    writeButton.disabled = !hasRole("write", bucketInput.value);
+    const quorumsOverlap = Number(rSelect.value) + Number(wSelect.value) > Number(nSelect.value);
+    const caveat = quorumSelect.value === "sloppy" ? ", unless fallback nodes were used" : "";
     show(
-      meaning,
-      overlaps
-        ? `R + W > N: a read sees the latest write${unless}.`
+      quorumNote,
+      quorumsOverlap
+        ? `R + W > N: a read sees the latest write${caveat}.`
         : "R + W ≤ N: requests are faster, but a read may miss the latest write.",
     );
   }
 
-  function lookAgain() {
-    const last = trial;
-    if (last)
-      looking(
-        () => look(last.path, last.nodes),
-        (now) => last === trial && show(holdings, replicas(last, now)),
+  function refreshReplicas() {
+    const requestedTrial = trial;
+    if (requestedTrial)
+      replicasLoader(
+        () => readReplicas(requestedTrial.path, requestedTrial.nodes),
+        (currentStates) => requestedTrial === trial && show(replicasPanel, replicasCard(requestedTrial, currentStates)),
       );
   }
 
-  /** @param {boolean} wrote @param {Response} answer */
-  async function verdict(wrote, answer) {
-    if (answer.status >= 400 && answer.status !== 404) return problem(await problemOf(answer));
-    const by = `; responses from ${answer.headers.get("Coterie-Replicas")?.replaceAll(",", ", ").replaceAll("(", " (")}.`;
-    if (wrote) return h("p", { class: "good" }, `Written${by}`);
-    const held = await heldOf({ name: "", strong: false }, answer);
+  /** @param {boolean} isWrite @param {Response} response */
+  async function outcomeMessage(isWrite, response) {
+    if (response.status >= 400 && response.status !== 404) return errorMessage(await parseProblem(response));
+    const respondersSuffix = `; responses from ${response.headers.get("Coterie-Replicas")?.replaceAll(",", ", ").replaceAll("(", " (")}.`;
+    if (isWrite) return h("p", { class: "good" }, `Written${respondersSuffix}`);
+    const keyState = await parseKeyState({ name: "", strong: false }, response);
     return h(
       "p",
       {},
       "Read ",
-      held.values.length > 1 && `${count(held.values.length, "sibling")}: `,
-      h("strong", {}, shown(held)),
-      by,
+      keyState.values.length > 1 && `${formatCount(keyState.values.length, "sibling")}: `,
+      h("strong", {}, valuesPreview(keyState)),
+      respondersSuffix,
     );
   }
 
-  async function run() {
-    const wrote = writes;
-    const isTrial = bucket.value === TRIAL_BUCKET;
-    if (wrote && !isTrial && !confirm(`Write to ${key.value} in ${bucket.value}? This is not the trial bucket.`))
+  async function runTrial() {
+    const isWrite = isWriteRequested;
+    const isTrialBucket = bucketInput.value === TRIAL_BUCKET;
+    if (
+      isWrite &&
+      !isTrialBucket &&
+      !confirm(`Write to ${keyInput.value} in ${bucketInput.value}? This is not the trial bucket.`)
+    )
       return;
-    const path = pathOf({ name: bucket.value, strong: false }, key.value);
-    const { primaries, fallbacks } = await preferenceList(bucket.value, key.value, n.value);
+    const path = pathOf({ name: bucketInput.value, strong: false }, keyInput.value);
+    const { primaries, fallbacks } = await fetchPreferenceList(bucketInput.value, keyInput.value, nSelect.value);
     const nodes = [...primaries, ...fallbacks.slice(0, SHOWN_FALLBACKS)];
-    const before = await look(path, nodes);
+    const statesBefore = await readReplicas(path, nodes);
     const context =
-      follows.checked && (contexts.get(path) ?? (isTrial && before.find((held) => held?.context)?.context));
-    const common = {
-      "Coterie-N": n.value,
-      "Coterie-Quorum": quorum.value,
+      useContextCheckbox.checked &&
+      (contexts.get(path) ?? (isTrialBucket && statesBefore.find((keyState) => keyState?.context)?.context));
+    const commonHeaders = {
+      "Coterie-N": nSelect.value,
+      "Coterie-Quorum": quorumSelect.value,
       "Coterie-Explain": "true",
       "Coterie-Timeout-Ms": TIMEOUT_MILLIS,
     };
-    const answer = await send(
+    const response = await send(
       path,
-      wrote
+      isWrite
         ? {
             method: "PUT",
-            body: value.value,
-            headers: { ...common, "Coterie-W": w.value, ...(context && { "Coterie-Context": context }) },
+            body: valueInput.value,
+            headers: { ...commonHeaders, "Coterie-W": wSelect.value, ...(context && { "Coterie-Context": context }) },
           }
-        : { headers: { ...common, ...OBJECT_DOCUMENT, "Coterie-R": r.value } },
+        : { headers: { ...commonHeaders, ...ACCEPT_OBJECT_DOCUMENT, "Coterie-R": rSelect.value } },
     );
-    const seen = answer.headers.get("Coterie-Context");
-    if (seen) contexts.set(path, seen);
-    if (wrote) value.value = value.value.replace(/\d+$/, (digits) => String(BigInt(digits) + 1n));
+    const responseContext = response.headers.get("Coterie-Context");
+    if (responseContext) contexts.set(path, responseContext);
+    if (isWrite) valueInput.value = valueInput.value.replace(/\d+$/, (digits) => String(BigInt(digits) + 1n));
     trial = {
       path,
-      wrote,
+      isWrite,
       primaries,
       nodes,
-      before,
-      steps: JSON.parse(answer.headers.get("Coterie-Explanation") ?? "{}").steps ?? [],
+      statesBefore,
+      steps: JSON.parse(response.headers.get("Coterie-Explanation") ?? "{}").steps ?? [],
     };
-    show(outcome, await verdict(wrote, answer));
-    show(steps, card("Replica responses", timeline(trial.steps)));
-    lookAgain();
-    setTimeout(lookAgain, SECOND_LOOK_MILLIS);
+    show(outcomePanel, await outcomeMessage(isWrite, response));
+    show(timelinePanel, card("Replica responses", timeline(trial.steps)));
+    refreshReplicas();
+    setTimeout(refreshReplicas, REFRESH_DELAY_MILLIS);
   }
 
   const form = h(
     "form",
-    { onsubmit: action(messages, run) },
+    { onsubmit: taskHandler(messages, runTrial) },
     h(
       "p",
       { class: "row" },
-      field("Replicas (N)", n),
-      field("Read quorum (R)", r),
-      field("Write quorum (W)", w),
-      field("Quorum type", quorum),
+      field("Replicas (N)", nSelect),
+      field("Read quorum (R)", rSelect),
+      field("Write quorum (W)", wSelect),
+      field("Quorum type", quorumSelect),
     ),
-    meaning,
-    h("p", { class: "row" }, field("Bucket", bucket), field("Key", key), field("Value", value)),
+    quorumNote,
+    h("p", { class: "row" }, field("Bucket", bucketInput), field("Key", keyInput), field("Value", valueInput)),
     h(
       "p",
       { class: "row" },
       writeButton,
-      h("button", { onclick: () => void (writes = false) }, "Read"),
-      field("Write with the last context", follows),
+      h("button", { onclick: () => void (isWriteRequested = false) }, "Read"),
+      field("Write with the last context", useContextCheckbox),
     ),
   );
   const tip = note(
@@ -248,13 +278,13 @@ export function trialView() {
     element: h(
       "div",
       { class: "stack" },
-      card("Send a request", form, outcome, messages, tip),
-      h("div", { class: "columns" }, steps, holdings),
+      card("Send a request", form, outcomePanel, messages, tip),
+      h("div", { class: "columns" }, timelinePanel, replicasPanel),
     ),
     update({ cluster }) {
-      copies = mostCopies(cluster);
-      offer();
-      lookAgain();
+      maxReplicas = maxReplicaCount(cluster);
+      updateControls();
+      refreshReplicas();
     },
   };
 }

@@ -1,4 +1,4 @@
-// The API's documents, for the type checker alone; no browser loads this file.
+// The types of the API's JSON documents. Only the type checker reads this file; browsers never load it.
 
 /**
  * @typedef {{id: string, http: ?string, peer: ?string, zone: ?string, weight: ?number, state: string,
@@ -15,37 +15,37 @@
  *   moves: {partition: number, from: string, to: string}[]}} Plan
  * @typedef {"safe" | "unknown" | "degraded" | "at-risk"} Verdict
  * @typedef {{round: number, running: boolean, exchangesDone: number, exchangesTotal: number,
- *   keysRepaired: number}} Round
+ *   keysRepaired: number}} RepairRound
  * @typedef {{id: number, replicas: string[], missing: string[], unverified: string[], comparedAt: ?string}} Partition
  * @typedef {{target: string, hints: number, bytes: number, oldestAgeSeconds: number}} Hints
  * @typedef {{verdict: Verdict, reasons: {verdict: Verdict, text: string}[], partitions: Partition[],
- *   nodes: {id: string, state: string, hints: Hints[], antiEntropy: ?Round}[]}} Safety
+ *   nodes: {id: string, state: string, hints: Hints[], antiEntropy: ?RepairRound}[]}} Safety
  * @typedef {{uptimeMillis: number, pid: number, processorMillis: number, reads: number, writes: number,
- *   quorumFailures: number, overloaded: number, latency: {millis: number, requests: number}[]}} Counts
- * @typedef {{nodes: {id: string, state: string, load: ?Counts}[]}} Load
+ *   quorumFailures: number, overloaded: number, latency: {millis: number, requests: number}[]}} LoadCounters
+ * @typedef {{nodes: {id: string, state: string, load: ?LoadCounters}[]}} Load
  * @typedef {{version: string, keys: number, diskBytes: number, freeBytes: number}} Usage
  * @typedef {{nodes: {id: string, state: string, storage: ?Usage}[]}} Storage
  * @typedef {{n: number, r: number | string, w: number | string, quorum: string, conflict: string,
  *   ttl?: string, changes?: string}} Properties
  * @typedef {{name: string, strong: boolean, properties?: ?Properties}} Bucket
- * @typedef {{atMicros: number, from: string, to: string, step: string, answer?: string, micros?: number}} Step
+ * @typedef {{atMicros: number, from: string, to: string, step: string, answer?: string, micros?: number}} RequestStep
  * @typedef {{r: number, w: number, overlaps: boolean, stalePercent: number, readP99Millis: number,
  *   writeP99Millis: number, check: ?{predictedPercent: number, sampledPercent: number, samples: number}}} Setting
  * @typedef {{wish: {n: number}, samples: number, samplesNeeded: number, settings: Setting[],
  *   cheapest: ?Setting, warning: ?string}} Advice
- * @typedef {{millis: string, from: string, to: ?string, lost: boolean, text: string}} PlayStep
- * @typedef {{protocol: string, scenario: string, title: string, lanes: string[], steps: PlayStep[],
- *   ending: PlayStep[]}} Play
+ * @typedef {{millis: string, from: string, to: ?string, lost: boolean, text: string}} ScenarioStep
+ * @typedef {{protocol: string, scenario: string, title: string, lanes: string[], steps: ScenarioStep[],
+ *   ending: ScenarioStep[]}} Scenario
  */
 
 /**
- * What the page knows of the cluster; safety and storage are null until the members have first responded.
+ * The most recently polled cluster state. `safety` and `storage` are null until the first poll completes.
  * @typedef {{cluster: Cluster, ring: Ring, safety: ?Safety, storage: ?Storage}} State
  */
 
 /**
- * One view. It is made when it is first opened, and updated with each state while it is shown.
- * @typedef {{element: HTMLElement, update?: (state: State) => void, opened?: () => void}} View
+ * A view is created when it is first opened. While it is visible, `update` receives each new state.
+ * @typedef {{element: HTMLElement, update?: (state: State) => void, onOpen?: () => void}} View
  */
 
 export {};

@@ -1,36 +1,36 @@
-// Reads and writes what a key holds, ordinary or strong.
+// Reads and writes the values of ordinary and strong keys.
 /** @import {Bucket} from "./types.js" */
-import { call, pathOf, problemOf, send } from "./api.js";
+import { sendChecked, pathOf, parseProblem, send } from "./api.js";
 
 /**
  * @typedef {object} Value
  * @property {string} type
- * @property {?Uint8Array<ArrayBuffer>} bytes null for a delete
- * @property {?string} text null where the bytes are no text
- * @property {boolean} [recoded] whether it was stored in another charset, so that its bytes are not those stored
+ * @property {?Uint8Array<ArrayBuffer>} bytes null for a tombstone
+ * @property {?string} text null for a binary value or a tombstone
+ * @property {boolean} [recoded] whether the text was converted to UTF-8, which may have changed its bytes
  * @property {string} [dot]
  * @property {string} [writtenAt]
  * @property {string} [expiresAt]
  */
 
 /**
- * What a read found.
- * @typedef {{values: Value[], context: ?string, version: ?string}} Held
+ * The result of reading a key. `version` is null unless the key is a strong key that exists.
+ * @typedef {{values: Value[], context: ?string, version: ?string}} KeyState
  */
 
-export const OBJECT_DOCUMENT = { Accept: "application/vnd.coterie.object+json" };
+export const ACCEPT_OBJECT_DOCUMENT = { Accept: "application/vnd.coterie.object+json" };
 
-const CHARSET = /(;\s*charset=)(?!"?utf-8)[^;]*/i;
+const NON_UTF8_CHARSET = /(;\s*charset=)(?!"?utf-8)[^;]*/i;
 
 /** @param {string} type @param {string} text @returns {Value} */
-export const ofText = (type, text) => ({
-  type: type.replace(CHARSET, "$1utf-8"),
+export const valueFromText = (type, text) => ({
+  type: type.replace(NON_UTF8_CHARSET, "$1utf-8"),
   bytes: new TextEncoder().encode(text),
   text,
 });
 
 /** @param {string} type @param {Uint8Array<ArrayBuffer>} bytes @returns {Value} */
-function ofBytes(type, bytes) {
+function valueFromBytes(type, bytes) {
   try {
     const text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
     return { type, bytes, text: /[\0-\b\x0e-\x1f]/.test(text) ? null : text };
@@ -40,33 +40,36 @@ function ofBytes(type, bytes) {
 }
 
 /**
- * The text of each sibling's `json` member. JSON.parse would round long numbers, and a merge write them back so.
+ * Returns the raw text of each sibling's `json` field. JSON.parse would round long numbers, and merging the siblings
+ * would then store the rounded numbers.
  * @param {string} document
  */
-function embeddedJson(document) {
+function extractJsonValues(document) {
   /** @type {string[]} */
-  const found = [];
+  const jsonValues = [];
   let depth = 0;
-  let from = -1;
-  for (let at = 0; at < document.length; at++) {
-    const char = document.charAt(at);
+  let valueStart = -1;
+  for (let position = 0; position < document.length; position++) {
+    const char = document.charAt(position);
     if (char === '"') {
-      if (depth === 3 && from < 0 && document.startsWith('"json":', at)) from = at + '"json":'.length;
-      for (at++; at < document.length && document[at] !== '"'; at++) if (document[at] === "\\") at++;
+      if (depth === 3 && valueStart < 0 && document.startsWith('"json":', position))
+        valueStart = position + '"json":'.length;
+      for (position++; position < document.length && document[position] !== '"'; position++)
+        if (document[position] === "\\") position++;
       continue;
     }
-    if (depth === 3 && from >= 0 && ",}".includes(char)) {
-      found.push(document.slice(from, at));
-      from = -1;
+    if (depth === 3 && valueStart >= 0 && ",}".includes(char)) {
+      jsonValues.push(document.slice(valueStart, position));
+      valueStart = -1;
     }
     depth += Number("{[".includes(char)) - Number("}]".includes(char));
   }
-  return found;
+  return jsonValues;
 }
 
 /** @param {string} document @returns {Value[]} */
-function siblingsOf(document) {
-  const embedded = embeddedJson(document);
+function parseSiblings(document) {
+  const jsonValues = extractJsonValues(document);
   /**
    * @type {{dot: string, writtenAt: string, expiresAt?: string, contentType: string, deleted?: true, text?: string,
    *   base64?: string}[]}
@@ -76,8 +79,8 @@ function siblingsOf(document) {
     if (deleted) return { dot, writtenAt, type: "", bytes: null, text: null };
     const value =
       base64 === undefined
-        ? ofText(contentType, text ?? embedded.shift() ?? "")
-        : ofBytes(
+        ? valueFromText(contentType, text ?? jsonValues.shift() ?? "")
+        : valueFromBytes(
             contentType,
             Uint8Array.from(atob(base64), (char) => char.charCodeAt(0)),
           );
@@ -91,42 +94,45 @@ function siblingsOf(document) {
   });
 }
 
-/** @param {Bucket} bucket @param {Response} answer @returns {Promise<Held>} */
-export async function heldOf(bucket, answer) {
-  const context = answer.headers.get("Coterie-Context");
-  if (answer.status === 404) return { values: [], context, version: null };
-  if (answer.status >= 400) throw await problemOf(answer);
-  if (!bucket.strong) return { values: siblingsOf(await answer.text()), context, version: null };
-  const value = ofBytes(answer.headers.get("Content-Type") ?? "", new Uint8Array(await answer.arrayBuffer()));
-  value.expiresAt = answer.headers.get("Coterie-Expires") ?? undefined;
+/** @param {Bucket} bucket @param {Response} response @returns {Promise<KeyState>} */
+export async function parseKeyState(bucket, response) {
+  const context = response.headers.get("Coterie-Context");
+  if (response.status === 404) return { values: [], context, version: null };
+  if (response.status >= 400) throw await parseProblem(response);
+  if (!bucket.strong) return { values: parseSiblings(await response.text()), context, version: null };
+  const value = valueFromBytes(
+    response.headers.get("Content-Type") ?? "",
+    new Uint8Array(await response.arrayBuffer()),
+  );
+  value.expiresAt = response.headers.get("Coterie-Expires") ?? undefined;
   // A proxy that compresses the response puts W/ before the tag.
-  return { values: [value], context, version: answer.headers.get("ETag")?.replace(/^W\//, "") ?? null };
+  return { values: [value], context, version: response.headers.get("ETag")?.replace(/^W\//, "") ?? null };
 }
 
 /** @param {Bucket} bucket @param {string} key */
-export const read = async (bucket, key) =>
-  heldOf(bucket, await send(pathOf(bucket, key), { headers: bucket.strong ? {} : OBJECT_DOCUMENT }));
+export const readKey = async (bucket, key) =>
+  parseKeyState(bucket, await send(pathOf(bucket, key), { headers: bucket.strong ? {} : ACCEPT_OBJECT_DOCUMENT }));
 
 /**
- * Writes in the place of what was seen, and of nothing else: what came meanwhile stays as a sibling, or makes a strong
- * key refuse. An edit keeps the expiry, and a merge takes the latest one.
- * @param {Bucket} bucket @param {string} key @param {Held} seen @param {?Value} value null deletes
+ * Replaces only the values in `keyState`. A concurrent write survives as a sibling or, for a strong key, causes this
+ * write to be rejected. Editing a value keeps its expiry time, and merging siblings uses their latest expiry time.
+ * @param {Bucket} bucket @param {string} key @param {KeyState} keyState @param {?Value} value null deletes the key
  * @param {string} [ttl] a time to live that replaces the expiry
  */
-export function write(bucket, key, seen, value, ttl = "") {
+export function writeKey(bucket, key, keyState, value, ttl = "") {
   /** @type {Record<string, string>} */
   const headers = value?.bytes ? { "Content-Type": value.type } : {};
-  const replaced = value?.dot ? [value] : seen.values.filter((one) => one.bytes);
+  const expirySources = value?.dot ? [value] : keyState.values.filter((sibling) => sibling.bytes);
   if (value?.bytes && ttl) {
     headers["Coterie-TTL"] = ttl;
-  } else if (value?.bytes && replaced.length > 0) {
-    const times = replaced.flatMap((one) => one.expiresAt ?? []).sort();
-    const latest = times[replaced.length - 1];
-    headers[latest ? "Coterie-Expires" : "Coterie-TTL"] = latest ?? "none";
+  } else if (value?.bytes && expirySources.length > 0) {
+    const expiryTimes = expirySources.flatMap((sibling) => sibling.expiresAt ?? []).sort();
+    const latestExpiry = expiryTimes[expirySources.length - 1];
+    headers[latestExpiry ? "Coterie-Expires" : "Coterie-TTL"] = latestExpiry ?? "none";
   }
-  if (seen.context) headers["Coterie-Context"] = seen.context;
-  if (bucket.strong) headers[seen.version ? "If-Match" : "If-None-Match"] = seen.version ?? "*";
-  return call(pathOf(bucket, key), {
+  if (keyState.context) headers["Coterie-Context"] = keyState.context;
+  if (bucket.strong) headers[keyState.version ? "If-Match" : "If-None-Match"] = keyState.version ?? "*";
+  return sendChecked(pathOf(bucket, key), {
     method: value?.bytes ? "PUT" : "DELETE",
     headers,
     body: value?.bytes ?? undefined,

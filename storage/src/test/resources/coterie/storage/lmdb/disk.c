@@ -1,14 +1,14 @@
 /*
- * A disk under a test's control: preloaded into a process, it holds or fails the calls with which LMDB makes a commit
- * durable. The folder named by DISK_CONTROL holds the orders, as files:
+ * Injects disk faults for tests. Preloaded into a process, this library blocks or fails the calls that LMDB uses to
+ * make a commit durable. A test selects faults by creating control files in the directory named by DISK_CONTROL:
  *
- *   hold-data  the sync of data pages waits while the file is there; held-data appears once one waits
- *   hold-meta  the synced write of the meta page waits while the file is there; held-meta appears once one waits
- *   fail-meta  every synced write of the meta page fails with EIO
- *   fail-once  the next sync of data pages fails with EIO, and the file goes
- *   fail       every sync of data pages fails with EIO
- *   full-once  the next two syncs of data pages fail with ENOSPC: one takes this file away, the next full-twice
- *   full-twice
+ *   hold-data   syncs of data pages block while this file exists; a blocked call creates the file held-data
+ *   hold-meta   synced writes of the meta page block while this file exists; a blocked call creates the file held-meta
+ *   fail-meta   every synced write of the meta page fails with EIO
+ *   fail-once   the next sync of data pages fails with EIO and deletes this file
+ *   fail        every sync of data pages fails with EIO
+ *   full-once   the next sync of data pages fails with ENOSPC and deletes this file
+ *   full-twice  same as full-once, but checked after it; create both files to make two syncs fail
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -20,29 +20,29 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-static int path_of(char *path, size_t size, const char *name)
+static int build_control_path(char *path, size_t size, const char *name)
 {
-    const char *control = getenv("DISK_CONTROL");
-    return control != NULL && snprintf(path, size, "%s/%s", control, name) < (int)size;
+    const char *directory = getenv("DISK_CONTROL");
+    return directory != NULL && snprintf(path, size, "%s/%s", directory, name) < (int)size;
 }
 
-static int ordered(const char *name)
+static int has_control_file(const char *name)
 {
     char path[4096];
-    return path_of(path, sizeof path, name) && access(path, F_OK) == 0;
+    return build_control_path(path, sizeof path, name) && access(path, F_OK) == 0;
 }
 
-static int taken(const char *name)
+static int consume_control_file(const char *name)
 {
     char path[4096];
-    return path_of(path, sizeof path, name) && unlink(path) == 0;
+    return build_control_path(path, sizeof path, name) && unlink(path) == 0;
 }
 
-static void hold(const char *order, const char *sign)
+static void block_while_present(const char *control_file, const char *marker_file)
 {
     char path[4096];
-    while (ordered(order)) {
-        if (path_of(path, sizeof path, sign)) {
+    while (has_control_file(control_file)) {
+        if (build_control_path(path, sizeof path, marker_file)) {
             int fd = open(path, O_CREAT | O_WRONLY, 0600);
             if (fd >= 0)
                 close(fd);
@@ -51,53 +51,53 @@ static void hold(const char *order, const char *sign)
     }
 }
 
-static int data_fault(void)
+static int inject_data_sync_fault(void)
 {
-    hold("hold-data", "held-data");
-    if (taken("fail-once") || ordered("fail"))
+    block_while_present("hold-data", "held-data");
+    if (consume_control_file("fail-once") || has_control_file("fail"))
         return EIO;
-    if (taken("full-once") || taken("full-twice"))
+    if (consume_control_file("full-once") || consume_control_file("full-twice"))
         return ENOSPC;
     return 0;
 }
 
 int fdatasync(int fd)
 {
-    int (*real)(int) = (int (*)(int))dlsym(RTLD_NEXT, "fdatasync");
-    int fault = data_fault();
+    int (*libc_function)(int) = (int (*)(int))dlsym(RTLD_NEXT, "fdatasync");
+    int fault = inject_data_sync_fault();
     if (fault == 0)
-        return real(fd);
+        return libc_function(fd);
     errno = fault;
     return -1;
 }
 
 int fsync(int fd)
 {
-    int (*real)(int) = (int (*)(int))dlsym(RTLD_NEXT, "fsync");
-    int fault = data_fault();
+    int (*libc_function)(int) = (int (*)(int))dlsym(RTLD_NEXT, "fsync");
+    int fault = inject_data_sync_fault();
     if (fault == 0)
-        return real(fd);
+        return libc_function(fd);
     errno = fault;
     return -1;
 }
 
 int msync(void *start, size_t length, int flags)
 {
-    int (*real)(void *, size_t, int) = (int (*)(void *, size_t, int))dlsym(RTLD_NEXT, "msync");
-    hold("hold-data", "held-data");
-    return real(start, length, flags);
+    int (*libc_function)(void *, size_t, int) = (int (*)(void *, size_t, int))dlsym(RTLD_NEXT, "msync");
+    block_while_present("hold-data", "held-data");
+    return libc_function(start, length, flags);
 }
 
 ssize_t pwrite(int fd, const void *bytes, size_t count, off_t offset)
 {
-    ssize_t (*real)(int, const void *, size_t, off_t) =
+    ssize_t (*libc_function)(int, const void *, size_t, off_t) =
         (ssize_t (*)(int, const void *, size_t, off_t))dlsym(RTLD_NEXT, "pwrite");
     if ((fcntl(fd, F_GETFL) & O_DSYNC) != 0) {
-        hold("hold-meta", "held-meta");
-        if (ordered("fail-meta")) {
+        block_while_present("hold-meta", "held-meta");
+        if (has_control_file("fail-meta")) {
             errno = EIO;
             return -1;
         }
     }
-    return real(fd, bytes, count, offset);
+    return libc_function(fd, bytes, count, offset);
 }
