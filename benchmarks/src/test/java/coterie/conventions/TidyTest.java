@@ -27,7 +27,7 @@ class TidyTest {
      */
     private static final Pattern BANNED_NAME =
             Pattern.compile(
-                    "(Manager|Helper|Utils?|Processor|Data(?!Directory)|Info|Impl)(?![a-z])");
+                    "(Manager|Helper|Utils?|Processor|Data(?!Directory|Loss)|Info|Impl)(?![a-z])");
 
     /** The markers are split so that this file does not match the pattern. */
     private static final Pattern UNFINISHED_WORK_MARKER =

@@ -310,18 +310,20 @@ public final class Canary {
         skipCheckIfNoWrites(Guarantee.NO_STALE_READS, strictChains);
         skipCheckIfNoWrites(Guarantee.LINEARIZABLE, strongChains);
         if (results.hasPassed()) {
-            inParallel(
-                    keys,
-                    key ->
-                            runCatchingFailure(() ->
-                                    client.send(Request.of("DELETE", path(key)))
-                                            .join()
-                                            .successful()));
-            inParallel(
-                    strongChains,
-                    chain -> runCatchingFailure(() -> strongBucket.delete(chain.key()).join()));
+            deleteKeys(keys);
         }
         return results;
+    }
+
+    private void deleteKeys(List<String> keys) {
+        inParallel(
+                keys,
+                key ->
+                        runCatchingFailure(() ->
+                                client.send(Request.of("DELETE", path(key))).join().successful()));
+        inParallel(
+                strongChains,
+                chain -> runCatchingFailure(() -> strongBucket.delete(chain.key()).join()));
     }
 
     private void checkMaps(long deadline) {

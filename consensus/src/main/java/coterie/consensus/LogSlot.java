@@ -27,6 +27,8 @@ public record LogSlot(long number) implements Comparable<LogSlot> {
     }
 
     /**
+     * Returns a later slot.
+     *
      * @throws ArithmeticException on overflow
      */
     public LogSlot plus(long slots) {

@@ -128,7 +128,7 @@ class EpochFilterTest {
                 KEY,
                 null,
                 null,
-                KeyWrite.DELETE,
+                KeyWrite.Store.DELETE,
                 new QuorumSpec(3, ReplicaCount.Symbolic.ONE, Quorum.Kind.SLOPPY),
                 TIMEOUT_MILLIS,
                 false);

@@ -9,8 +9,8 @@ import java.util.TreeMap;
 
 /**
  * The members that can own partitions (those with a weight above 0). They are indexed from 0 in id
- * order, so that the partition assignment algorithm ({@link Claim}) can work with integers. Zones
- * are indexed likewise, in name order.
+ * order, so that the partition assignment algorithm ({@link PartitionAssigner}) can work with
+ * integers. Zones are indexed likewise, in name order.
  */
 final class Claimants {
 

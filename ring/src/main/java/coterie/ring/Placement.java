@@ -4,8 +4,8 @@ import java.util.stream.IntStream;
 
 /**
  * The mutable assignment of partitions to claimants (members that can own partitions) on which
- * {@link Claim} works. It tracks owners, the number of partitions per owner, and the crowding that
- * an owner would cause at each position.
+ * {@link PartitionAssigner} works. It tracks owners, the number of partitions per owner, and the
+ * crowding that an owner would cause at each position.
  *
  * <p>Two partitions are <em>crowded</em> if they have the same owner or zone and are too close
  * together. The penalty grows as they get closer, and is much higher for an owner than for a zone.

@@ -10,8 +10,8 @@ import java.util.List;
  *
  * <p>Any shares may be rounded up, as long as the total is right. The first priority is that no
  * zone, or failing that no claimant, gets too many partitions for the spacing rule of {@link
- * Claim}. Next come claimants that already own more than their share rounded down, which saves
- * moves. The largest remainders come last (Hamilton's method of apportionment).
+ * PartitionAssigner}. Next come claimants that already own more than their share rounded down,
+ * which saves moves. The largest remainders come last (Hamilton's method of apportionment).
  */
 final class Quotas {
 

@@ -154,6 +154,8 @@ public final class Ring {
     }
 
     /**
+     * Returns the member that owns the partition.
+     *
      * @throws IndexOutOfBoundsException if this ring has no such partition
      */
     public NodeId owner(PartitionId partition) {

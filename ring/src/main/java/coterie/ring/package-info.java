@@ -2,7 +2,7 @@
  * Consistent hashing and membership, which determine the nodes that store each key.
  *
  * <p>Reading order: {@link coterie.ring.Ring}, {@link coterie.ring.PreferenceList}, {@link
- * coterie.ring.Key}, {@link coterie.ring.Partitioner}, {@link coterie.ring.Claim}.
+ * coterie.ring.Key}, {@link coterie.ring.Partitioner}, {@link coterie.ring.PartitionAssigner}.
  *
  * <p>The package consists of immutable values and pure functions. It is independent of time,
  * threads, messages, storage and failure detection, and imports only the JDK and JSpecify.

@@ -5,8 +5,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * A brute-force reference for {@link Claim}. It enumerates every assignment of a few partitions, to
- * find the fewest moves that reach a balanced ring.
+ * A brute-force reference for {@link PartitionAssigner}. It enumerates every assignment of a few
+ * partitions, to find the fewest moves that reach a balanced ring.
  */
 final class AssignmentOracle {
 

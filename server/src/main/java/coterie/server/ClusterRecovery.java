@@ -36,6 +36,7 @@ import java.util.random.RandomGenerator;
  */
 public final class ClusterRecovery implements AutoCloseable {
 
+    /** In released file names and headers, "agreement" means the metadata log. */
     private static final String EXPORT_HEADER = "coterie agreement";
 
     private final RandomGenerator random;

@@ -57,7 +57,7 @@ public final class Restore {
     /**
      * Restores a node that will rejoin its running cluster.
      *
-     * @param peerHorizons the current ring and purge times of each other member
+     * @param peerPurgeStates the current ring and purge times of each other member
      */
     public static void singleNode(
             BackupFile backup,

@@ -22,8 +22,8 @@ public record TombstoneScan(PartitionId partition, @Nullable Key after, int maxR
      * @param key its key
      * @param commit the number of the commit that stored the data to purge
      * @param storedAtMillis this node's wall clock at that time
-     * @param idleEntries the context entries that no sibling needed at that time, or empty if the
-     *     whole record is to be purged
+     * @param prunableEntries the context entries that no sibling needed at that time, or empty if
+     *     the whole record is to be purged
      */
     public record Entry(Key key, long commit, long storedAtMillis, CausalContext prunableEntries) {}
 }

@@ -16,7 +16,7 @@ import java.util.List;
  * @param keyCounts the key counts to compare, ascending
  * @param loadPercentages the percentages of the peak rate at which latency is measured
  * @param overloadPhases the durations of normal load, of overload, and of normal load again
- * @param failureDetection the time allowed for the other nodes to detect a dead node
+ * @param failureDetectionTime the time allowed for the other nodes to detect a dead node
  */
 record ExperimentSize(
         int runs,

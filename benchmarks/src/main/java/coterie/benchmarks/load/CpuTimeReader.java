@@ -10,7 +10,7 @@ import java.util.function.Supplier;
  * 10 ms.
  *
  * @param pids the process ids; empty if they are unknown or the processes are remote
- * @param excluded supplies the cumulative CPU time to subtract
+ * @param excludedTime supplies the cumulative CPU time to subtract
  */
 public record CpuTimeReader(List<Long> pids, Supplier<Duration> excludedTime) {
 

@@ -39,13 +39,7 @@ class OverloadMemoryTest {
 
     @Test
     void memoryStaysFlatAndRequestsAreStillServed() throws Exception {
-        Testbed testbed =
-                new Testbed(
-                        ClassPathLauncher.command(),
-                        ExperimentSize.FULL,
-                        KeyDistribution.Name.uniform,
-                        1,
-                        new ProgressPrinter(new PrintWriter(Writer.nullWriter())));
+        Testbed testbed = newTestbed();
         try (ProcessCluster cluster = testbed.startNodes();
                 ScheduledExecutorService sampler = Executors.newSingleThreadScheduledExecutor()) {
             Testbed.Case load =
@@ -106,12 +100,25 @@ class OverloadMemoryTest {
                     .as("requests are shed, and others are served in every interval")
                     .anyMatch(stats -> stats.failed() > 0)
                     .allMatch(stats -> stats.succeeded() > 0);
-            assertThat(heapSizes).allMatch(heap -> heap < 160);
-            // Heap usage varies with the memtable's size, so compare the minimum of each half of
-            // the samples.
-            assertThat(Collections.min(heapSizes.subList(SAMPLES / 2, SAMPLES)))
-                    .isLessThan(Collections.min(heapSizes.subList(0, SAMPLES / 2)) + 16);
+            assertHeapIsFlat(heapSizes);
         }
+    }
+
+    private static void assertHeapIsFlat(List<Long> heapSizes) {
+        assertThat(heapSizes).allMatch(heap -> heap < 160);
+        // Heap usage varies with the memtable's size, so compare the minimum of each half of
+        // the samples.
+        assertThat(Collections.min(heapSizes.subList(SAMPLES / 2, SAMPLES)))
+                .isLessThan(Collections.min(heapSizes.subList(0, SAMPLES / 2)) + 16);
+    }
+
+    private static Testbed newTestbed() {
+        return new Testbed(
+                ClassPathLauncher.command(),
+                ExperimentSize.FULL,
+                KeyDistribution.Name.uniform,
+                1,
+                new ProgressPrinter(new PrintWriter(Writer.nullWriter())));
     }
 
     private static long liveHeapMiB(long pid) throws IOException {

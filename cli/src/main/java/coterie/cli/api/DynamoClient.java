@@ -13,6 +13,8 @@ import java.util.Map;
 public record DynamoClient(ApiClient api) {
 
     /**
+     * Calls an operation and returns its response.
+     *
      * @throws ProblemException if the response is an error
      */
     public JsonNode call(String operation, Object json) {

@@ -95,20 +95,7 @@ class ObservabilityTest {
                     cluster.api(0).getJson("/v1/cluster/preference-list?bucket=b&key=private");
             int nonReplica = nodeIndex(list.at("/fallbacks/0"));
             Request put = Request.of("PUT", "/v1/kv/b/private").with("Coterie-W", "all");
-            assertThat(
-                            steps(
-                                    explain(
-                                            cluster,
-                                            nonReplica,
-                                            Request.of("PUT", "/v1/strong/b/private"))))
-                    .contains("propose ok", "prepare ok", "accept ok");
-            assertThat(
-                            steps(
-                                    explain(
-                                            cluster,
-                                            nonReplica,
-                                            Request.of("GET", "/v1/strong/b/private"))))
-                    .contains("read ok");
+            assertStrongRequestsAreExplained(cluster, nonReplica);
             String parent =
                     "00-"
                             + HexFormat.of().formatHex("the trace's name".getBytes(UTF_8))
@@ -148,6 +135,14 @@ class ObservabilityTest {
         } finally {
             collector.stop(0);
         }
+    }
+
+    private void assertStrongRequestsAreExplained(EmbeddedCluster cluster, int nonReplica)
+            throws Exception {
+        assertThat(steps(explain(cluster, nonReplica, Request.of("PUT", "/v1/strong/b/private"))))
+                .contains("propose ok", "prepare ok", "accept ok");
+        assertThat(steps(explain(cluster, nonReplica, Request.of("GET", "/v1/strong/b/private"))))
+                .contains("read ok");
     }
 
     @Test

@@ -146,8 +146,10 @@ final class WritePlan {
         plans.forEach(plan -> plan.added.forEach(entry -> entries.put(entry, plan.entryContent())));
         CompletableFuture<Void> entriesWritten =
                 Futures.forEach(
-                        entries.keySet(),
-                        entry -> scope.write(entry, Condition.Always.ALWAYS, entries.get(entry)));
+                        entries.entrySet(),
+                        entry ->
+                                scope.write(
+                                        entry.getKey(), Condition.Always.ALWAYS, entry.getValue()));
         return entriesWritten
                 .thenCompose(_ -> writeItems.get())
                 .whenComplete((isWritten, failure) -> {

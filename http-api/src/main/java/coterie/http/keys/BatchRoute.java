@@ -184,7 +184,7 @@ public record BatchRoute(
                                 "the value of " + value.sizeBytes() + " bytes",
                                 route.maxValueBytes()));
             }
-            return value == null ? KeyWrite.DELETE : new KeyWrite.Store(value);
+            return value == null ? KeyWrite.Store.DELETE : new KeyWrite.Store(value);
         }
 
         void run(long timeoutNanos, boolean isNdjson, BodyReader body) {

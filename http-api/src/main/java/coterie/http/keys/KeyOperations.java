@@ -180,7 +180,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                                         read.siblings().context(), read.latestWriteMillis());
                         write(
                                 key,
-                                KeyWrite.DELETE,
+                                KeyWrite.Store.DELETE,
                                 context,
                                 writeOptions,
                                 Math.max(1, deadline - System.nanoTime()),

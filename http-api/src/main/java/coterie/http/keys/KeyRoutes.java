@@ -319,7 +319,7 @@ public final class KeyRoutes {
         RequestHeaders options =
                 keyOperations.parseOptions(exchange, key.bucket(), RequestKind.WRITE);
         rejectConditions(exchange);
-        write(exchange, key, KeyWrite.DELETE, decodeContext(key, options), options, null);
+        write(exchange, key, KeyWrite.Store.DELETE, decodeContext(key, options), options, null);
     }
 
     private void write(

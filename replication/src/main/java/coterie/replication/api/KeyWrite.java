@@ -7,10 +7,10 @@ import coterie.storage.version.Value;
 /** What a write does to an ordinary key. */
 public sealed interface KeyWrite {
 
-    KeyWrite DELETE = new Store(Tombstone.TOMBSTONE);
-
     /** Stores content, or a tombstone to delete the key. */
-    record Store(Value value) implements KeyWrite {}
+    record Store(Value value) implements KeyWrite {
+        public static final Store DELETE = new Store(Tombstone.TOMBSTONE);
+    }
 
     /** Changes some fields of a map. */
     record UpdateMap(MapUpdate update) implements KeyWrite {}

@@ -60,6 +60,8 @@ public final class JoinCodec {
     }
 
     /**
+     * Decodes a request.
+     *
      * @throws MalformedException if the bytes are not a valid request of this format version
      */
     public static JoinRequest decodeRequest(byte[] bytes) throws MalformedException {

@@ -42,6 +42,8 @@ public final class JoinHandler {
     public interface SnapshotSource {
 
         /**
+         * Requests a snapshot of the metadata log.
+         *
          * @param listener receives the current snapshot, on a shard's mailbox
          */
         void readSnapshot(Consumer<Snapshot> listener);

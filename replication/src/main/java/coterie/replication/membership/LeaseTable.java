@@ -71,7 +71,7 @@ final class LeaseTable {
         return blockingNodes(members, epoch, nowNanos).isEmpty();
     }
 
-    /** The nodes that keep {@link #canAdvance} false, sorted by id. */
+    /** The nodes that keep {@link #canAdvanceRing} false, sorted by id. */
     List<NodeId> blockingNodes(Collection<NodeId> members, Epoch epoch, long nowNanos) {
         List<NodeId> waiting = new ArrayList<>();
         SortedSet<NodeId> nodes = new TreeSet<>(members);

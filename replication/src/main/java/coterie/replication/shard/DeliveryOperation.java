@@ -77,6 +77,8 @@ public abstract class DeliveryOperation<T> extends Operation<T> {
     }
 
     /**
+     * Sends the record to its targets.
+     *
      * @param onResult receives whether the node has stored the record durably
      */
     protected final void deliverRecord(

@@ -73,6 +73,8 @@ final class KeyProposer implements Proposer.Port {
     interface Listener {
 
         /**
+         * Receives the result of the operation.
+         *
          * @param replicaStates the state of each replica in the last round
          */
         void onResult(RegisterResult outcome, Map<NodeId, ReplicaState> replicaStates);

@@ -25,6 +25,8 @@ final class FrameReader {
     interface FrameHandler {
 
         /**
+         * Receives one frame.
+         *
          * @param bytes contains the frame; valid only until the call returns
          * @param length at least 1
          * @return true to continue reading, or false if the connection is finished

@@ -49,7 +49,8 @@ record HandshakeFrame(int kind, ProtocolVersion version) {
     /** Reads a frame's header. */
     static HandshakeFrame read(Input in) throws MalformedException {
         if (in.u32() != MAGIC) {
-            throw new MalformedException("it does not start with the protocol's magic number");
+            throw new MalformedException(
+                    "the frame does not start with the protocol's magic number");
         }
         return new HandshakeFrame(in.u8(), new ProtocolVersion(in.u16(), in.u16()));
     }

@@ -5,8 +5,8 @@ import java.util.Map;
 /**
  * A snapshot of the transport's open connections, and of its counters since it was created.
  *
- * @param outgoingConnections connections to peers that passed the handshake, now
- * @param incomingConnections connections from peers that passed the handshake, now
+ * @param outgoingConnections connections to peers that passed the handshake and are still open
+ * @param incomingConnections connections from peers that passed the handshake and are still open
  * @param framesIn messages received
  * @param framesOut messages written
  * @param bytesIn bytes received, handshakes included

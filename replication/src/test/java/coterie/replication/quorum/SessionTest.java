@@ -135,7 +135,7 @@ class SessionTest {
     void aReplicaThatMissedADeleteLeavesNoTombstoneBesideTheNextValue() {
         dropAllWritesToThirdReplica(Conflict.SIBLINGS);
         write(0, putRequest(null, Kind.SESSION));
-        write(2, putRequest("anew", Kind.SESSION));
+        write(2, putRequest("recreated", Kind.SESSION));
 
         assertThat(read(3, Kind.SESSION)).containsExactly("recreated");
     }

@@ -76,7 +76,7 @@ final class DiskRollbacks {
     }
 
     /**
-     * Like {@link #copyOrRestore}, for clusters that run Paxos, whose promises an undetected
+     * Like {@link #backUpOrRestore}, for clusters that run Paxos, whose promises an undetected
      * rollback would break. The copy is taken at any moment. It is restored file by file once
      * another member, running or not, has recorded a later state of the machine. No other machine
      * loses its disk until the rollback check has finished.

@@ -140,16 +140,7 @@ final class FaultInjector {
                             keys.epoch(),
                             keys.keys().subList(1, keys.keys().size()),
                             keys.resumeAfter());
-            case PeerRequest<?> _,
-                    PeerReply _,
-                    Gossip _,
-                    ConsensusMessage _,
-                    RingReport _,
-                    LeaseGrant _,
-                    PositionReport _,
-                    WitnessRequest _,
-                    WitnessReply _ ->
-                    message;
+            default -> message;
         };
     }
 

@@ -128,7 +128,7 @@ final class MapWorkload {
     private void reset(ExpectedMap map) {
         KeyWrite action =
                 random.nextBoolean()
-                        ? KeyWrite.DELETE
+                        ? KeyWrite.Store.DELETE
                         : new KeyWrite.UpdateMap(
                                 new MapUpdate(
                                         List.of(),

@@ -42,6 +42,8 @@ public final class LogEntry {
     @FunctionalInterface
     public interface Visitor {
         /**
+         * Receives one row of the entry.
+         *
          * @param value a slice of the entry, or null if the row is removed
          */
         void visitRow(ShardTable table, byte[] key, @Nullable ByteBuffer value);

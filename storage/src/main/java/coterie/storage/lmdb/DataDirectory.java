@@ -121,8 +121,8 @@ public final class DataDirectory implements AutoCloseable {
     /**
      * A number, never 0, that survives renaming the directory but not copying it file by file. It
      * is derived from the inode and creation time of the lock file, which is never written. Copying
-     * files over the directory does not change the number, so {@link #runsFile} stores its own
-     * identity too.
+     * files over the directory does not change the number, so {@link #runHistoryFile} stores its
+     * own identity too.
      */
     public long fileIdentity() throws IOException {
         return DurableFile.identityOf(path.resolve(LockedDirectory.LOCK_NAME));

@@ -166,7 +166,8 @@ public final class MerkleForest {
     public void restore(PartitionId partition, TreeSnapshot snapshot) {
         TreeShape savedShape = shape.withMinLeaves(snapshot.leafCount());
         if (snapshot.leafCount() != savedShape.leafCount()) {
-            throw new IllegalArgumentException("trees of " + snapshot.leafCount() + " leaves");
+            throw new IllegalArgumentException(
+                    "invalid Merkle tree size: " + snapshot.leafCount() + " leaves");
         }
         PartitionTrees trees = new PartitionTrees(savedShape, partition, true);
         trees.restore(snapshot);

@@ -20,7 +20,10 @@ public enum ShardTable {
      * each, keyed by record key.
      */
     TOMBSTONES(4, "tombstones"),
-    /** Pending repairs, each mapped to the last commit that recorded it. */
+    /**
+     * Pending repairs, each mapped to the last commit that recorded it. The stored name, "owed", is
+     * part of the disk format.
+     */
     PENDING_REPAIRS(5, "owed"),
     /** The shard's own state, such as its incarnation and commit number. */
     SHARD(6, "shard"),
@@ -28,6 +31,7 @@ public enum ShardTable {
     TREES(7, "trees"),
     /**
      * The registers of strong keys, keyed by record key, and one row of state for each partition.
+     * The disk format calls these rows "cells".
      */
     REGISTERS(8, "cells"),
     /** An index of strong keys for listings, keyed by (partition, bucket, key). */

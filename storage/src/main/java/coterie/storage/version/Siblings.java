@@ -326,7 +326,7 @@ public final class Siblings {
      * Removes entries from the context, and keeps the values. The caller must ensure that no node
      * still has a value that those entries superseded.
      *
-     * @param entries the candidates, of which only exact matches with {@link #idleEntries} are
+     * @param entries the candidates, of which only exact matches with {@link #prunableEntries} are
      *     removed
      */
     public Siblings withPrunedContext(CausalContext entries) {

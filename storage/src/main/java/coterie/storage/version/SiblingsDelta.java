@@ -25,11 +25,10 @@ public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) {
     public SiblingsDelta {
         if (omitted.length() > partialSiblings.values().size()) {
             throw new IllegalArgumentException(
-                    "sibling "
+                    "omitted sibling "
                             + omitted.length()
-                            + " of "
-                            + partialSiblings.values().size()
-                            + " is omitted");
+                            + " exceeds the sibling count "
+                            + partialSiblings.values().size());
         }
     }
 

@@ -94,14 +94,7 @@ public class FeedEndToEndTest {
             }
             assertThat(bucket.changes(first.cursor(), LONG_POLL).events()).contains(current);
 
-            BlockingStrongBucket<String> strong = client.strongBucket("b", Codec.TEXT).blocking();
-            Versioned<String> written = strong.put("k", "v");
-            assertThat(strong.changes(ChangePage.START, LONG_POLL).events())
-                    .containsExactly(written);
-            strong.delete("k");
-            assertThat(strong.watch(written).value()).isEmpty();
-            assertThat(strong.watch(new Versioned<>("k", Optional.of("v"), "other")).value())
-                    .isEmpty();
+            assertStrongKeysCanBeFollowed(client);
 
             assertThat(cluster.run(1, "changes", "b", "--prefix=k").assertSuccess())
                     .contains("\"text\":\"again\"")
@@ -122,6 +115,15 @@ public class FeedEndToEndTest {
             assertThat(cluster.run(0, "changes", "b", "--since=" + first.cursor()).err())
                     .contains("cursor-expired");
         }
+    }
+
+    private static void assertStrongKeysCanBeFollowed(Coterie client) {
+        BlockingStrongBucket<String> strong = client.strongBucket("b", Codec.TEXT).blocking();
+        Versioned<String> written = strong.put("k", "v");
+        assertThat(strong.changes(ChangePage.START, LONG_POLL).events()).containsExactly(written);
+        strong.delete("k");
+        assertThat(strong.watch(written).value()).isEmpty();
+        assertThat(strong.watch(new Versioned<>("k", Optional.of("v"), "other")).value()).isEmpty();
     }
 
     @Test

@@ -113,13 +113,7 @@ class TlsTest {
                             ca,
                             root)
                     .assertSuccess();
-            X509Bundle renewed = nodeCa.issueCertificate("n3", "n2", "n1");
-            writeCertificateAndKey("node", renewed);
-            await(
-                    "the new certificate is served",
-                    () ->
-                            serverCertificate(cluster.url(1), "TLSv1.3")
-                                    .equals(renewed.getCertificate()));
+            renewNodeCertificate(cluster);
             cluster.kill(2);
             cluster.start(2);
             Function<String, CliResult> put =
@@ -136,14 +130,14 @@ class TlsTest {
                                     "--cert-key",
                                     file("client.key"));
 
-            writeCertificateAndKey("own", clientCa.issueCertificate("root"));
+            writeCertificateAndKey("client", clientCa.issueCertificate("root"));
             assertThat(put.apply("carts").err())
                     .as("a certificate whose CN is the name of an access token")
                     .contains("'root' has no role");
             writeCertificateAndKey(
                     "client", TestCertificateAuthority.named("clients").issueCertificate("shop"));
             assertThat(put.apply("carts").status()).as("an untrusted CA").isEqualTo(1);
-            writeCertificateAndKey("own", clientCa.issueCertificate("shop"));
+            writeCertificateAndKey("client", clientCa.issueCertificate("shop"));
             put.apply("carts").assertSuccess();
             assertThat(put.apply("bank").err()).startsWith("forbidden");
             assertThat(cluster.run(2, "status", ca).err()).startsWith("unauthorized");
@@ -165,6 +159,16 @@ class TlsTest {
                     "n2 has applied the revocation",
                     () -> put.apply("carts").err().startsWith("unauthorized"));
         }
+    }
+
+    private void renewNodeCertificate(EmbeddedCluster cluster) throws Exception {
+        X509Bundle renewed = nodeCa.issueCertificate("n3", "n2", "n1");
+        writeCertificateAndKey("node", renewed);
+        await(
+                "the new certificate is served",
+                () ->
+                        serverCertificate(cluster.url(1), "TLSv1.3")
+                                .equals(renewed.getCertificate()));
     }
 
     private void assertSpeaksHttp2(String url, String token) throws Exception {

@@ -143,16 +143,7 @@ class MixedClusterTest {
                 await(
                         "the value has expired",
                         () -> cluster.client(0).get("/v1/kv/expiring/k").status() == 404);
-                assertThat(FeedEndToEndTest.enableFeed(cluster.client(0), "canary")).isEqualTo(200);
-                await(
-                        "the feed lists keys from before the upgrade",
-                        () ->
-                                new String(
-                                                cluster.client(0)
-                                                        .get("/v1/changes/canary?limit=1")
-                                                        .body(),
-                                                UTF_8)
-                                        .contains("siblings"));
+                assertFeedListsOlderKeys(cluster);
                 assertThat(version(cluster, 1)).isEqualTo(version(cluster, 3));
                 assertNoRestoreWasDetected(cluster);
                 assertAllKeysReadableAt(cluster, 0, 1, 2, 3);
@@ -160,6 +151,17 @@ class MixedClusterTest {
             }
             assertOldVersionCannotStart(cluster, releasedClassPath, "newer than this program");
         }
+    }
+
+    private static void assertFeedListsOlderKeys(PartitionableCluster cluster) {
+        assertThat(FeedEndToEndTest.enableFeed(cluster.client(0), "canary")).isEqualTo(200);
+        await(
+                "the feed lists keys from before the upgrade",
+                () ->
+                        new String(
+                                        cluster.client(0).get("/v1/changes/canary?limit=1").body(),
+                                        UTF_8)
+                                .contains("siblings"));
     }
 
     @Test

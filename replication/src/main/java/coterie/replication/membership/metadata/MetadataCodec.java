@@ -146,6 +146,8 @@ public final class MetadataCodec {
     }
 
     /**
+     * Decodes the cluster metadata.
+     *
      * @throws MalformedException if the bytes are invalid or in a newer format
      */
     public static ClusterMetadata decodeState(byte[] bytes) throws MalformedException {
@@ -290,6 +292,8 @@ public final class MetadataCodec {
     }
 
     /**
+     * Decodes a command.
+     *
      * @throws MalformedException if the bytes are invalid or in a newer format
      */
     public static Command decodeCommand(byte[] bytes) throws MalformedException {

@@ -40,6 +40,8 @@ public final class DurableStateCodec {
     }
 
     /**
+     * Decodes the stored state of the log.
+     *
      * @throws MalformedException if the bytes are invalid or in a newer format
      */
     public static LogState decode(byte[] bytes) throws MalformedException {

@@ -10,7 +10,7 @@ package coterie.replication.strong.register;
  *     as absent
  * @param isComplete whether it has fetched everything that was chosen before it became a replica
  * @param promiseFloor the ballot promised for every key without a register
- * @param ceiling an upper bound on all ballots promised here, which a corrupt register and a
+ * @param promiseCeiling an upper bound on all ballots promised here, which a corrupt register and a
  *     restarted replica are assumed to have promised
  */
 public record PartitionState(
@@ -21,7 +21,9 @@ public record PartitionState(
         Ballot promiseFloor,
         Ballot promiseCeiling) {
 
-    /** The {@link #ceiling} is raised in large steps, so that it rarely needs to be stored. */
+    /**
+     * The {@link #promiseCeiling} is raised in large steps, so that it rarely needs to be stored.
+     */
     static final int CEILING_STEP_ROUNDS = 1 << 16;
 
     /** Whether a node is a primary of the partition. */

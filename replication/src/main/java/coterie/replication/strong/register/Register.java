@@ -7,7 +7,7 @@ package coterie.replication.strong.register;
  * @param promised the acceptor rejects ballots below this one
  * @param ballot the ballot in which the state was proposed
  * @param voted whether the acceptor voted for the state in that ballot, rather than only copied it
- * @param completeness whether the acceptor may have lost earlier votes
+ * @param voteIntegrity whether the acceptor may have lost earlier votes
  */
 public record Register(
         long sinceEpoch,

@@ -41,7 +41,8 @@ public sealed interface RegisterOperation {
     /**
      * Lets a write take effect only if its request id has no receipt yet.
      *
-     * @param checkedUpTo the caller has verified that no receipt up to this ballot has the id
+     * @param receiptsCheckedUpTo the caller has verified that no receipt up to this ballot has the
+     *     id
      */
     record Idempotency(RequestId id, Ballot receiptsCheckedUpTo) {}
 

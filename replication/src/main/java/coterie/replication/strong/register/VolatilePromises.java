@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The promises that a replica keeps only in memory, so that Paxos phase 1 needs no disk sync.
  *
- * <p>Such a promise never exceeds the partition's stored {@link PartitionState#ceiling}. A
+ * <p>Such a promise never exceeds the partition's stored {@link PartitionState#promiseCeiling}. A
  * restarted replica rejects all ballots up to that bound, and so honours every promise that it has
  * lost. Rejecting more than was promised is always safe.
  */

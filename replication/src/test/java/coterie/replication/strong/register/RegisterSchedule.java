@@ -114,13 +114,7 @@ final class RegisterSchedule {
             case DELIVER_MESSAGE -> deliverOne();
             case REQUEST -> {
                 if (lastRequestId < maxRequests) {
-                    PlannedRequest request = randomRequest(false);
-                    tryAndRouteMessages(() ->
-                            cluster.submit(
-                                    request.id(),
-                                    request.nodeIndex(),
-                                    request.key(),
-                                    request.operation()));
+                    submitRandomRequest();
                 }
             }
             case IMMEDIATE_REQUEST -> {
@@ -146,13 +140,7 @@ final class RegisterSchedule {
                                             .get(node)
                                             .sendCopy(random.nextInt(cluster.nodes.size()), key),
                             NO_MESSAGES);
-            case CRASH -> {
-                long down = cluster.nodes.stream().filter(candidate -> !candidate.isUp).count();
-                int replicaCount = cluster.ring(1).primariesByRing().getFirst().size();
-                if (down < replicaCount - replicaCount / 2 - 1) {
-                    tryAndRouteMessages(() -> cluster.crash(node));
-                }
-            }
+            case CRASH -> crashIfMajoritySurvives(node);
             case RESTART -> runAndRouteMessages(() -> cluster.restart(node), NO_MESSAGES);
             case SNAPSHOT ->
                     cluster.nodes.get(node).snapshot =
@@ -182,6 +170,21 @@ final class RegisterSchedule {
             case PURGE_PROMISE ->
                     runAndRouteMessages(
                             () -> cluster.nodes.get(node).purgePromise(key), NO_MESSAGES);
+        }
+    }
+
+    private void submitRandomRequest() {
+        PlannedRequest request = randomRequest(false);
+        tryAndRouteMessages(() ->
+                cluster.submit(
+                        request.id(), request.nodeIndex(), request.key(), request.operation()));
+    }
+
+    private void crashIfMajoritySurvives(int node) {
+        long down = cluster.nodes.stream().filter(candidate -> !candidate.isUp).count();
+        int replicaCount = cluster.ring(1).primariesByRing().getFirst().size();
+        if (down < replicaCount - replicaCount / 2 - 1) {
+            tryAndRouteMessages(() -> cluster.crash(node));
         }
     }
 

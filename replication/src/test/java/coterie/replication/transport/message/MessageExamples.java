@@ -201,10 +201,7 @@ final class MessageExamples {
                             random.nextBoolean() ? CONTEXTS.generate(random) : null,
                             random.nextBoolean() ? random.nextLong() : null,
                             new KeyWrite.Store(VALUES.generate(random)),
-                            new QuorumSpec(
-                                    replicaCount,
-                                    quorumSize(replicaCount, random),
-                                    Gen.oneOf(List.of(Quorum.Kind.values())).generate(random)),
+                            quorumSpec(replicaCount, random),
                             timeoutMillis,
                             random.nextBoolean());
             default ->
@@ -217,6 +214,13 @@ final class MessageExamples {
                             random.nextBoolean() ? KEYS.generate(random) : null,
                             random.nextInt(Integer.MAX_VALUE));
         };
+    }
+
+    private static QuorumSpec quorumSpec(int replicaCount, SplittableGenerator random) {
+        return new QuorumSpec(
+                replicaCount,
+                quorumSize(replicaCount, random),
+                Gen.oneOf(List.of(Quorum.Kind.values())).generate(random));
     }
 
     private static PeerReply reply(long id, Epoch epoch, SplittableGenerator random) {

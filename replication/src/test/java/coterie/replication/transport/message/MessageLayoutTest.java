@@ -165,7 +165,7 @@ class MessageLayoutTest {
                         KEY,
                         null,
                         -1L,
-                        KeyWrite.DELETE,
+                        KeyWrite.Store.DELETE,
                         new QuorumSpec(3, new ReplicaCount.Exactly(2), Quorum.Kind.STRICT),
                         2_000,
                         false),
