@@ -22,8 +22,8 @@ class TidyTest {
     private static final int MAX_CYCLE_FILES = 15;
 
     /**
-     * Matches only complete camel-case words, so "Database" is allowed. "DataDirectory" is exempt
-     * because it is the user-facing term.
+     * Matches only complete camel-case words, so "Database" is allowed. "Data directory" and "data
+     * loss" are exempt because they are standard terms.
      */
     private static final Pattern BANNED_NAME =
             Pattern.compile(

@@ -23,6 +23,8 @@ public record MemberClients(ApiClient anyNode, List<ApiClient> urlClients) {
     private static final Duration PAUSE = Duration.ofMillis(200);
 
     /**
+     * Returns a client that reaches only this member.
+     *
      * @param address the address that the member announces, or empty
      * @throws ProblemException if neither that address nor a given URL leads to the member
      */

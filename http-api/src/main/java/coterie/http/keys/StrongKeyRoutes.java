@@ -260,7 +260,7 @@ public final class StrongKeyRoutes {
                     exchange.sendProblem(
                             StrongKeyHeaders.fencingProblem(
                                     exchange.headers(), request.key(), fenced.highestToken()));
-            case StrongOutcome.Unresolved _ ->
+            case StrongOutcome.RawRegister _ ->
                     throw new IllegalStateException("the node returned an unresolved intent");
             case StrongOutcome.IdInUse _ ->
                     exchange.sendProblem(

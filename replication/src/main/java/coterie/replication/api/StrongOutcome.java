@@ -14,7 +14,7 @@ public sealed interface StrongOutcome
                 StrongOutcome.Changed,
                 StrongOutcome.Rejection,
                 StrongOutcome.IdInUse,
-                StrongOutcome.Unresolved,
+                StrongOutcome.RawRegister,
                 Failure {
 
     /** The result of reading a register in this state. */
@@ -84,5 +84,5 @@ public sealed interface StrongOutcome
      * @param state includes the values only for a read without a fencing token
      * @param epoch the epoch in which the replicas responded
      */
-    record Unresolved(RegisterState state, Epoch epoch) implements StrongOutcome {}
+    record RawRegister(RegisterState state, Epoch epoch) implements StrongOutcome {}
 }

@@ -68,7 +68,7 @@ public record StrongRequest(
     /** Removes this attempt's intent, if it is still there, and applies or discards its value. */
     public record ResolveIntent(Version attempt, boolean isCommitted) implements Action {}
 
-    /** Reads the whole register. The response is {@link StrongOutcome.Unresolved}. */
+    /** Reads the whole register. The response is {@link StrongOutcome.RawRegister}. */
     public enum Inspect implements Action {
         INSPECT
     }
@@ -144,7 +144,7 @@ public record StrongRequest(
             case RegisterResult.Found(RegisterState state) ->
                     action instanceof Read && state.intent() == null
                             ? StrongOutcome.of(state)
-                            : new StrongOutcome.Unresolved(state, epoch);
+                            : new StrongOutcome.RawRegister(state, epoch);
             case RegisterResult.Written written -> new StrongOutcome.Changed(written.version());
             case RegisterResult.ConditionFailed failed ->
                     new StrongOutcome.ConditionFailed(failed.currentVersion());

@@ -77,7 +77,7 @@ public abstract class DeliveryOperation<T> extends Operation<T> {
     }
 
     /**
-     * Sends the record to its targets.
+     * Sends the record to one node.
      *
      * @param onResult receives whether the node has stored the record durably
      */

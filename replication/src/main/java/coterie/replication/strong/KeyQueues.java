@@ -1,7 +1,7 @@
 package coterie.replication.strong;
 
 import coterie.replication.api.StrongOutcome;
-import coterie.replication.api.StrongOutcome.Unresolved;
+import coterie.replication.api.StrongOutcome.RawRegister;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.shard.Environment;
 import coterie.replication.strong.transaction.TransactionCleanup;
@@ -65,9 +65,8 @@ final class KeyQueues {
         if (!mayWait) {
             proposer.accept(request, listener);
             if (queue != null && request.action() instanceof StrongRequest.ResolveIntent) {
-                queue
-                        .proposeNextWaiters(); // proposes the waiters in the same round, so that no
-                                               // new request overtakes them
+                queue.proposeNextWaiters(); // proposes the waiters in the same round, so that no
+                // new request overtakes them
             }
             return;
         }
@@ -80,7 +79,7 @@ final class KeyQueues {
         proposer.accept(
                 request,
                 outcome -> {
-                    if (outcome instanceof Unresolved blockedOutcome) {
+                    if (outcome instanceof RawRegister blockedOutcome) {
                         queues.computeIfAbsent(request.key(), key -> new Queue(key, blockedOutcome))
                                 .onBlocked(waiter, blockedOutcome);
                     } else {
@@ -92,14 +91,14 @@ final class KeyQueues {
     private final class Queue {
         private final Key key;
         private final TreeMap<Long, QueueEntry> waiting = new TreeMap<>();
-        private Unresolved lastBlockedOutcome;
+        private RawRegister lastBlockedOutcome;
         private Environment.@Nullable Timer checkTimer;
         private int proposalsInFlight;
         private boolean isCleanupRunning;
 
         private record QueueEntry(Waiter waiter, Environment.Timer timeout) {}
 
-        Queue(Key key, Unresolved blockedOutcome) {
+        Queue(Key key, RawRegister blockedOutcome) {
             this.key = key;
             this.lastBlockedOutcome = blockedOutcome;
         }
@@ -125,7 +124,7 @@ final class KeyQueues {
          * Queues the waiter. One task per queue waits for the holding transaction, and aborts it if
          * its coordinator has died.
          */
-        void onBlocked(Waiter waiter, Unresolved blockedOutcome) {
+        void onBlocked(Waiter waiter, RawRegister blockedOutcome) {
             lastBlockedOutcome = blockedOutcome;
             add(waiter);
             scheduleCheck();
@@ -174,7 +173,7 @@ final class KeyQueues {
 
         private void onOutcome(Waiter waiter, StrongOutcome outcome) {
             proposalsInFlight--;
-            if (outcome instanceof Unresolved blockedOutcome) {
+            if (outcome instanceof RawRegister blockedOutcome) {
                 onBlocked(waiter, blockedOutcome);
                 return;
             }

@@ -48,7 +48,7 @@ record RegisterExpiry(
                 outcome -> {
                     switch (outcome) {
                         case Failure _ -> onDone.run();
-                        case StrongOutcome.Unresolved unresolved ->
+                        case StrongOutcome.RawRegister unresolved ->
                                 repair.cleanUpTransaction(key, unresolved.state(), onDone);
                         case StrongOutcome _ -> {
                             if (outcome instanceof StrongOutcome.Absent) {

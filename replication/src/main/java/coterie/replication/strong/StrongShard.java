@@ -100,12 +100,12 @@ public final class StrongShard {
     private void execute(
             StrongRequest request,
             Consumer<StrongOutcome> listener,
-            BiConsumer<StrongRequest, StrongOutcome.Unresolved> onIntent) {
+            BiConsumer<StrongRequest, StrongOutcome.RawRegister> onIntent) {
         long deadline = shard.environment().nanos() + request.timeoutNanos();
         executeOnRegister(
                 request,
                 outcome -> {
-                    if (outcome instanceof StrongOutcome.Unresolved unresolved) {
+                    if (outcome instanceof StrongOutcome.RawRegister unresolved) {
                         long remainingNanos = Math.max(0, deadline - shard.environment().nanos());
                         onIntent.accept(request.withTimeout(remainingNanos), unresolved);
                     } else {

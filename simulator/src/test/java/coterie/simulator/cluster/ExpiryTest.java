@@ -374,7 +374,7 @@ class ExpiryTest {
                                                             KEY, action, null, TIMEOUT_NANOS),
                                                     listener::accept));
                     assertThat(
-                                    outcome instanceof StrongOutcome.Unresolved unresolved
+                                    outcome instanceof StrongOutcome.RawRegister unresolved
                                             ? unresolved.state().isPresent()
                                             : outcome instanceof StrongOutcome.Changed)
                             .isTrue();
@@ -410,7 +410,7 @@ class ExpiryTest {
                                                 null,
                                                 TIMEOUT_NANOS),
                                         listener::accept));
-        assertThat(((StrongOutcome.Unresolved) outcome).state().version())
+        assertThat(((StrongOutcome.RawRegister) outcome).state().version())
                 .isNotNull()
                 .isNotEqualTo(version);
     }

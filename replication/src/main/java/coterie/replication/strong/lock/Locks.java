@@ -132,7 +132,7 @@ public final class Locks {
                         StrongOutcome.ConditionFailed _,
                         StrongOutcome.Fenced _,
                         StrongOutcome.IdInUse _,
-                        StrongOutcome.Unresolved _ ->
+                        StrongOutcome.RawRegister _ ->
                         throw new IllegalStateException(
                                 "unexpected outcome of a lock read: " + outcome);
             }
@@ -187,7 +187,7 @@ public final class Locks {
                         StrongOutcome.Absent _,
                         StrongOutcome.Fenced _,
                         StrongOutcome.IdInUse _,
-                        StrongOutcome.Unresolved _ ->
+                        StrongOutcome.RawRegister _ ->
                         throw new IllegalStateException(
                                 "unexpected outcome of a lock write: " + outcome);
             }

@@ -1,6 +1,6 @@
 package coterie.replication.strong.transaction;
 
-import coterie.replication.api.StrongOutcome.Unresolved;
+import coterie.replication.api.StrongOutcome.RawRegister;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.shard.Event;
 import coterie.replication.strong.register.Intent;
@@ -19,16 +19,16 @@ import org.jspecify.annotations.Nullable;
 record IntentResolver(DeadlineScope scope) {
 
     /** Reads the key's state with any intent resolved. Never waits for an open transaction. */
-    void read(Key key, Consumer<Unresolved> listener) {
+    void read(Key key, Consumer<RawRegister> listener) {
         inspect(key, observed -> resolveForRead(key, observed, listener));
     }
 
-    private void inspect(Key key, Consumer<Unresolved> listener) {
+    private void inspect(Key key, Consumer<RawRegister> listener) {
         scope.sendWithRetries(
                 key,
                 StrongRequest.Inspect.INSPECT,
                 outcome -> {
-                    if (outcome instanceof Unresolved observed) {
+                    if (outcome instanceof RawRegister observed) {
                         listener.accept(observed);
                     } else {
                         // Only a faulty peer returns another outcome, and that must not crash this
@@ -39,7 +39,7 @@ record IntentResolver(DeadlineScope scope) {
     }
 
     /** Like {@link #read}, but starts from a state that was just read. */
-    void resolveForRead(Key key, Unresolved observed, Consumer<Unresolved> listener) {
+    void resolveForRead(Key key, RawRegister observed, Consumer<RawRegister> listener) {
         resolveForRead(key, observed, false, listener);
     }
 
@@ -47,7 +47,7 @@ record IntentResolver(DeadlineScope scope) {
      * @param awaitsDecision whether to wait like a writer until this intent's attempt has ended
      */
     void resolveForRead(
-            Key key, Unresolved observed, boolean awaitsDecision, Consumer<Unresolved> listener) {
+            Key key, RawRegister observed, boolean awaitsDecision, Consumer<RawRegister> listener) {
         Intent intent = observed.state().intent();
         if (intent == null) {
             listener.accept(observed);
@@ -77,7 +77,7 @@ record IntentResolver(DeadlineScope scope) {
      * Rereads the key. If the record does not name the intent's attempt, the transaction may have
      * committed and been cleaned up since the first read.
      */
-    private void confirmOrphaned(Key key, Intent intent, Consumer<Unresolved> listener) {
+    private void confirmOrphaned(Key key, Intent intent, Consumer<RawRegister> listener) {
         inspect(
                 key,
                 reread -> {
@@ -93,8 +93,8 @@ record IntentResolver(DeadlineScope scope) {
      * Only a register without an intent can expire, so the intent on an expiring value is removed.
      */
     private void onAttemptEnded(
-            Key key, Unresolved observed, boolean isCommitted, Consumer<Unresolved> listener) {
-        Unresolved resolved = withIntentResolved(observed, isCommitted);
+            Key key, RawRegister observed, boolean isCommitted, Consumer<RawRegister> listener) {
+        RawRegister resolved = withIntentResolved(observed, isCommitted);
         if (resolved.state().expiresAtMillis() == Value.NEVER) {
             listener.accept(resolved);
         } else {
@@ -106,8 +106,8 @@ record IntentResolver(DeadlineScope scope) {
         }
     }
 
-    private static Unresolved withIntentResolved(Unresolved observed, boolean isCommitted) {
-        return new Unresolved(observed.state().withIntentResolved(isCommitted), observed.epoch());
+    private static RawRegister withIntentResolved(RawRegister observed, boolean isCommitted) {
+        return new RawRegister(observed.state().withIntentResolved(isCommitted), observed.epoch());
     }
 
     /**

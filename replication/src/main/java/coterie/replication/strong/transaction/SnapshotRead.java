@@ -103,7 +103,7 @@ final class SnapshotRead {
                 onDone);
     }
 
-    private void recordRead(Key key, StrongOutcome.Unresolved observed, Runnable onKeyDone) {
+    private void recordRead(Key key, StrongOutcome.RawRegister observed, Runnable onKeyDone) {
         RegisterState state = observed.state();
         Version version = state.version();
         revisions.put(

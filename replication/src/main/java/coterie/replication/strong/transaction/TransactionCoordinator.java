@@ -2,7 +2,7 @@ package coterie.replication.strong.transaction;
 
 import coterie.replication.api.Failure;
 import coterie.replication.api.StrongOutcome;
-import coterie.replication.api.StrongOutcome.Unresolved;
+import coterie.replication.api.StrongOutcome.RawRegister;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
@@ -150,10 +150,10 @@ final class TransactionCoordinator {
                             };
                     switch (outcome) {
                         case StrongOutcome.Changed _ -> onDone.run();
-                        case Unresolved unresolved when !acquiresInOrder ->
+                        case RawRegister unresolved when !acquiresInOrder ->
                                 intents.removeIfEnded(
                                         key, unresolved.state(), retry, recordFailure);
-                        case Unresolved unresolved ->
+                        case RawRegister unresolved ->
                                 intents.remove(key, unresolved.state(), retry);
                         case StrongOutcome _ -> recordFailure.run();
                     }

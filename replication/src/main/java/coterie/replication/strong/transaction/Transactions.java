@@ -3,7 +3,7 @@ package coterie.replication.strong.transaction;
 import coterie.replication.api.Failure;
 import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongOutcome;
-import coterie.replication.api.StrongOutcome.Unresolved;
+import coterie.replication.api.StrongOutcome.RawRegister;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
@@ -109,7 +109,7 @@ public final class Transactions {
      * waits like a write. Otherwise a transaction with a lower token could commit after the read.
      */
     public void resumeBlockedRequest(
-            StrongRequest request, Unresolved unresolved, Consumer<StrongOutcome> listener) {
+            StrongRequest request, RawRegister unresolved, Consumer<StrongOutcome> listener) {
         DeadlineScope scope = new DeadlineScope(context, request.timeoutNanos(), listener::accept);
         Consumer<StrongOutcome> onOutcome =
                 outcome -> {
@@ -133,7 +133,7 @@ public final class Transactions {
      * see the write until the intent is removed.
      */
     public void readAfterDecision(
-            StrongRequest read, Unresolved unresolved, Consumer<StrongOutcome> listener) {
+            StrongRequest read, RawRegister unresolved, Consumer<StrongOutcome> listener) {
         DeadlineScope scope = new DeadlineScope(context, read.timeoutNanos(), listener::accept);
         new IntentResolver(scope)
                 .resolveForRead(
@@ -159,7 +159,7 @@ public final class Transactions {
                                         retryUntilUnblocked(
                                                 scope, request, nextOutcome, onOutcome));
         switch (outcome) {
-            case Unresolved unresolved ->
+            case RawRegister unresolved ->
                     new IntentResolver(scope).remove(request.key(), unresolved.state(), resend);
             // Another proposer may still be executing an earlier copy of the request, so reporting
             // "nothing was done" could be wrong.

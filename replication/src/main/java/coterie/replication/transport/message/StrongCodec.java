@@ -121,7 +121,7 @@ public final class StrongCodec {
 
     public static void encode(Output out, StrongOutcome outcome) {
         switch (outcome) {
-            case StrongOutcome.Unresolved(RegisterState state, Epoch epoch) -> {
+            case StrongOutcome.RawRegister(RegisterState state, Epoch epoch) -> {
                 out.u8(UNRESOLVED);
                 RegisterCodec.encode(out, state);
                 out.varint(epoch.value());
@@ -166,7 +166,7 @@ public final class StrongCodec {
                 throw new MalformedException("FOUND outcome has a tombstone instead of a value");
             }
             case UNRESOLVED ->
-                    new StrongOutcome.Unresolved(
+                    new StrongOutcome.RawRegister(
                             RegisterCodec.decodeState(in), new Epoch(in.varint()));
             case ABSENT -> StrongOutcome.Absent.ABSENT;
             case ID_IN_USE -> StrongOutcome.IdInUse.ID_IN_USE;

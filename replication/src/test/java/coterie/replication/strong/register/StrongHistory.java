@@ -146,7 +146,7 @@ public final class StrongHistory {
                                     ? Long.valueOf(0)
                                     : writeIdsByVersion.get(failed.currentVersion());
                     case StrongOutcome.Absent _, StrongOutcome.Changed _ -> Long.valueOf(0);
-                    case StrongOutcome.Unresolved _ ->
+                    case StrongOutcome.RawRegister _ ->
                             throw new AssertionError("the node returned an unresolved intent");
                     case StrongOutcome.Fenced _, StrongOutcome.IdInUse _, Failure _ ->
                             throw new AssertionError(request.id + " got " + request.response);

@@ -72,14 +72,14 @@ final class TransactionFaultInjector {
                             : actual;
             case MISSING_RECORD_MEANS_ABORTED -> kind == Kind.READ ? firstRead : actual;
             case READS_UNCOMMITTED ->
-                    kind == Kind.READ && actual instanceof StrongOutcome.Unresolved unresolved
+                    kind == Kind.READ && actual instanceof StrongOutcome.RawRegister unresolved
                             ? StrongOutcome.of(unresolved.state().withIntentResolved(true))
                             : actual;
             case PURGED_KEY_LOOKS_UNCHANGED ->
-                    actual instanceof StrongOutcome.Unresolved unresolved
+                    actual instanceof StrongOutcome.RawRegister unresolved
                                     && !unresolved.state().isPresent()
                                     && unresolved.state().intent() == null
-                            ? new StrongOutcome.Unresolved(
+                            ? new StrongOutcome.RawRegister(
                                     new InMemoryRegisters().state(request.key()),
                                     unresolved.epoch())
                             : actual;

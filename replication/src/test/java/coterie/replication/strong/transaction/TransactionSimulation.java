@@ -243,7 +243,7 @@ final class TransactionSimulation {
                     request,
                     outcome -> {
                         switch (outcome) {
-                            case StrongOutcome.Unresolved unresolved ->
+                            case StrongOutcome.RawRegister unresolved ->
                                     transactions.resumeBlockedRequest(
                                             request, unresolved, listener);
                             default -> listener.accept(outcome);

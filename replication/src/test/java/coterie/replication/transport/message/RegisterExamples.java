@@ -175,7 +175,7 @@ final class RegisterExamples {
                     new StrongOutcome.Fenced(
                             new FencingToken(NAMES.generate(random), nonNegative(random)));
             case 5 ->
-                    new StrongOutcome.Unresolved(
+                    new StrongOutcome.RawRegister(
                             state(random), new Epoch(1 + random.nextInt(1_000)));
             case 6 -> new Failure.Contended(KEYS.generate(random));
             default -> new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE);

@@ -206,7 +206,7 @@ class RegisterLayoutTest {
                         VERSION, CONTENT, TOKEN, STATE.recentWrites(), Receipts.NONE, intent);
         assertLayout(
                 new RegisterReply.ProposeReply(
-                        0x102, EPOCH, new StrongOutcome.Unresolved(stateWithIntent, EPOCH)),
+                        0x102, EPOCH, new StrongOutcome.RawRegister(stateWithIntent, EPOCH)),
                 "b1" + HEADER + "07" + "09" + STATE_BYTES.substring(2) + intentBytes + "05");
     }
 }
