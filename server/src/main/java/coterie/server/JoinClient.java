@@ -151,7 +151,7 @@ final class JoinClient {
         } catch (ExecutionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             if (cause instanceof NonMemberCall.Failure failure
-                    && (failure.rejection() == RejectionReason.NO_RESPONSE
+                    && (failure.rejection() == RejectionReason.NO_ANSWER
                             || failure.rejection() == RejectionReason.OVERLOADED)) {
                 return new JoinResponse.Rejected(
                         JoinResponse.Reason.NOT_COMMITTED, String.valueOf(failure.getMessage()));

@@ -41,6 +41,7 @@ public final class RepairCommand extends BenchmarkCommand {
 
     @Option(
             names = "--work",
+            paramLabel = "<works>",
             split = ",",
             defaultValue = "ANTI_ENTROPY,HANDOFF,REBUILD,REFILL",
             description =

@@ -237,7 +237,7 @@ final class IncomingConnection {
     private void onNonMemberRequest(Handshake.NonMemberRequest request) {
         NonMemberListener listener = transport.peers().nonMemberListener();
         if (listener == null) {
-            reject(RejectionReason.NO_RESPONSE, "this node does not accept join requests now");
+            reject(RejectionReason.NO_ANSWER, "this node does not accept join requests now");
         } else if (!requests.tryAcquire()) {
             reject(
                     RejectionReason.OVERLOADED,
@@ -248,7 +248,7 @@ final class IncomingConnection {
             Duration timeout = transport.limits().responseTimeout();
             rejectAfter(
                     timeout,
-                    RejectionReason.NO_RESPONSE,
+                    RejectionReason.NO_ANSWER,
                     "no response within " + timeout.toMillis() + " ms");
             Consumer<byte[]> onResponse =
                     response -> loop.execute(() -> respond(request.version(), response));
@@ -265,7 +265,7 @@ final class IncomingConnection {
         }
         if (response.length > NonMemberFrame.MAX_RESPONSE_BYTES) {
             reject(
-                    RejectionReason.NO_RESPONSE,
+                    RejectionReason.NO_ANSWER,
                     "the response would have "
                             + response.length
                             + " bytes, but at most "

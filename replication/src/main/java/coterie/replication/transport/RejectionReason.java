@@ -29,7 +29,7 @@ public enum RejectionReason {
      * A non-member's request got no response: it had no handler or timed out, or the response was
      * too large.
      */
-    NO_RESPONSE(10),
+    NO_ANSWER(10),
     /** The peer was configured with a different list of initial members. */
     OTHER_INITIAL_MEMBERS(11),
     /** Another process with the peer's id is already connected. */

@@ -139,12 +139,12 @@ class NonMemberCallTest {
     void failureIncludesTheRejectionReason() throws Exception {
         PeerTransport member = fixture.start(fixture.settings(N1), new RecordingPeerListener());
         NonMemberCall.Failure failure = failureOf(send("hello?"));
-        assertThat(failure.rejection()).isEqualTo(RejectionReason.NO_RESPONSE);
+        assertThat(failure.rejection()).isEqualTo(RejectionReason.NO_ANSWER);
         assertThat(failure)
                 .hasMessage(
                         fixture.address(N1)
                                 + " rejected the request (NO_ANSWER): this node does not accept join requests now");
-        assertThat(rejections(member, RejectionReason.NO_RESPONSE)).isEqualTo(1);
+        assertThat(rejections(member, RejectionReason.NO_ANSWER)).isEqualTo(1);
     }
 
     @Test
@@ -155,20 +155,20 @@ class NonMemberCallTest {
                 .responder()
                 .accept(new byte[NonMemberListener.MAX_RESPONSE_BYTES + 1]);
         NonMemberCall.Failure failure = failureOf(call);
-        assertThat(failure.rejection()).isEqualTo(RejectionReason.NO_RESPONSE);
+        assertThat(failure.rejection()).isEqualTo(RejectionReason.NO_ANSWER);
         assertThat(failure).hasMessageContaining("8388609 bytes, but at most 8388608 are allowed");
-        assertThat(rejections(member, RejectionReason.NO_RESPONSE)).isEqualTo(1);
+        assertThat(rejections(member, RejectionReason.NO_ANSWER)).isEqualTo(1);
     }
 
     @Test
     void isRejectedWhenTheHandlerTimesOutAndLateResponseIsDiscarded() throws Exception {
         PeerTransport member = startMember(limitsWithResponseTimeout(Duration.ofMillis(1)));
         Future<byte[]> call = send("first request");
-        assertThat(failureOf(call).rejection()).isEqualTo(RejectionReason.NO_RESPONSE);
+        assertThat(failureOf(call).rejection()).isEqualTo(RejectionReason.NO_ANSWER);
         RecordingPeerListener.await(receivedRequests).responder().accept(new byte[1]);
         assertThat(failureOf(send("second request")).rejection())
-                .isEqualTo(RejectionReason.NO_RESPONSE);
-        assertThat(rejections(member, RejectionReason.NO_RESPONSE)).isEqualTo(2);
+                .isEqualTo(RejectionReason.NO_ANSWER);
+        assertThat(rejections(member, RejectionReason.NO_ANSWER)).isEqualTo(2);
     }
 
     private static PeerSettings.Limits limitsWithResponseTimeout(Duration timeout) {
@@ -256,7 +256,7 @@ class NonMemberCallTest {
                     .responder()
                     .accept(new byte[NonMemberListener.MAX_RESPONSE_BYTES]);
             TransportFixture.awaitCondition(
-                    () -> rejections(member, RejectionReason.NO_RESPONSE) == 1);
+                    () -> rejections(member, RejectionReason.NO_ANSWER) == 1);
             assertThat(stalledCaller.isClosedByPeer()).isTrue();
         }
     }
