@@ -22,12 +22,12 @@ class TidyTest {
     private static final int MAX_CYCLE_FILES = 15;
 
     /**
-     * Matches only complete camel-case words, so "Database" is allowed. "Data directory" and "data
-     * loss" are exempt because they are standard terms.
+     * Matches only complete camel-case words, so "Database" is allowed. "DataDirectory" is exempt
+     * because it is the user-facing term.
      */
     private static final Pattern BANNED_NAME =
             Pattern.compile(
-                    "(Manager|Helper|Utils?|Processor|Data(?!Directory|Loss)|Info|Impl)(?![a-z])");
+                    "(Manager|Helper|Utils?|Processor|Data(?!Directory)|Info|Impl)(?![a-z])");
 
     /** The markers are split so that this file does not match the pattern. */
     private static final Pattern UNFINISHED_WORK_MARKER =

@@ -4,7 +4,7 @@ import coterie.replication.feed.FeedIndexer;
 import coterie.replication.feed.FeedReplica;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.quorum.Coordinator;
-import coterie.replication.quorum.replica.DataLossTracker;
+import coterie.replication.quorum.replica.LostWritesTracker;
 import coterie.replication.quorum.replica.PrunedContextEntries;
 import coterie.replication.quorum.replica.Replica;
 import coterie.replication.repair.AntiEntropy;
@@ -74,25 +74,26 @@ public final class Shard {
         this.dependencies = dependencies;
         this.context = context;
         DroppedHintRepair droppedHintRepair = new DroppedHintRepair(context);
-        DataLossTracker dataLossTracker = new DataLossTracker(context, droppedHintRepair);
+        LostWritesTracker lostWritesTracker = new LostWritesTracker(context, droppedHintRepair);
         PrunedContextEntries prunedEntries = new PrunedContextEntries();
-        this.replica = new Replica(context, dataLossTracker);
+        this.replica = new Replica(context, lostWritesTracker);
         this.coordinator = new Coordinator(context, replica, prunedEntries);
         this.strongShard = new StrongShard(context, partitions);
         this.epochFilter = new EpochFilter(context, coordinator, this::serve);
         this.hintDelivery = new HintDelivery(context);
 
         RepairContext repair =
-                new RepairContext(context, dataLossTracker, new TreeRebuilder(context));
+                new RepairContext(context, lostWritesTracker, new TreeRebuilder(context));
         this.antiEntropy = new AntiEntropy(repair, droppedHintRepair, partitions);
         this.tombstoneCollector =
                 new TombstoneCollector(context, antiEntropy, prunedEntries, partitions);
         this.repairResponder = new RepairResponder(repair, antiEntropy, tombstoneCollector);
-        this.scrub = new Scrub(context, dataLossTracker, partitions);
+        this.scrub = new Scrub(context, lostWritesTracker, partitions);
         this.expiry = ExpiryLoop.forOrdinaryKeys(context);
         this.transfers = new Transfers(repair, partitions);
         this.reporting = new MemberReportService(context, dependencies.mailbox());
-        this.feeds = new FeedReplica(context, dataLossTracker, strongShard, partitions, shardCount);
+        this.feeds =
+                new FeedReplica(context, lostWritesTracker, strongShard, partitions, shardCount);
         this.indexer = new FeedIndexer(context);
     }
 
@@ -117,9 +118,8 @@ public final class Shard {
         if (!context.rings().adopt(metadata)) {
             strongShard.onMetadataChanged();
         } else {
-            strongShard
-                    .onRingChanged(); // must run before anything can report that fetching is
-                                      // complete
+            strongShard.onRingChanged(); // must run before anything can report that fetching is
+            // complete
             antiEntropy.onRingChanged();
             tombstoneCollector.onRingChanged();
             transfers.onRingChanged();

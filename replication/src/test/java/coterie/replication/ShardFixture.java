@@ -1,7 +1,7 @@
 package coterie.replication;
 
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.quorum.replica.DataLossTracker;
+import coterie.replication.quorum.replica.LostWritesTracker;
 import coterie.replication.repair.CommonRecords;
 import coterie.replication.repair.RepairContext;
 import coterie.replication.repair.TreeRebuilder;
@@ -98,11 +98,11 @@ public final class ShardFixture {
 
         /** A context for repair sessions that the test starts itself. */
         public RepairContext newRepairContext() {
-            return new RepairContext(context(), dataLossTracker(), new TreeRebuilder(context()));
+            return new RepairContext(context(), lostWritesTracker(), new TreeRebuilder(context()));
         }
 
-        public DataLossTracker dataLossTracker() {
-            return new DataLossTracker(context(), new DroppedHintRepair(context()));
+        public LostWritesTracker lostWritesTracker() {
+            return new LostWritesTracker(context(), new DroppedHintRepair(context()));
         }
     }
 

@@ -21,7 +21,8 @@ public sealed interface PendingRepairChange {
      * Records the repairs that a possible data loss requires, and clears the shard's data-loss
      * flag. Both happen in one commit, so that a crash cannot separate them.
      */
-    record AcknowledgeDataLoss(List<PendingRepair> pendingRepairs) implements PendingRepairChange {}
+    record AcknowledgeLostWrites(List<PendingRepair> pendingRepairs)
+            implements PendingRepairChange {}
 
     /**
      * Records that the shard has lost data, because peers remember a later state of it. The shard

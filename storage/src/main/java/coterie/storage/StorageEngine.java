@@ -135,7 +135,7 @@ public interface StorageEngine {
     /**
      * Whether the shard may have lost data: it is new, was restored or rolled back, or its metadata
      * or commit log was corrupt. This stays true until a {@link
-     * PendingRepairChange.AcknowledgeDataLoss} is durable.
+     * PendingRepairChange.AcknowledgeLostWrites} is durable.
      */
     boolean mayHaveLostData();
 

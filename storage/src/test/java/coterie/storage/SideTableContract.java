@@ -76,7 +76,7 @@ public abstract class SideTableContract {
         assertThat(harness.engine().mayHaveLostData()).isTrue();
 
         probe.updatePendingRepairs(
-                new PendingRepairChange.AcknowledgeDataLoss(
+                new PendingRepairChange.AcknowledgeLostWrites(
                         List.of(DATA_LOSS_REPAIR, MISSED_HINT_REPAIR)));
 
         assertThat(harness.engine().mayHaveLostData()).isFalse();
@@ -88,7 +88,7 @@ public abstract class SideTableContract {
 
     @Test
     void rollbackSetsTheDataLossFlagAndRenewsTheIncarnation() {
-        probe.updatePendingRepairs(new PendingRepairChange.AcknowledgeDataLoss(List.of()));
+        probe.updatePendingRepairs(new PendingRepairChange.AcknowledgeLostWrites(List.of()));
         long incarnation = harness.engine().incarnation();
 
         probe.updatePendingRepairs(new PendingRepairChange.RecordRollback());
@@ -98,7 +98,7 @@ public abstract class SideTableContract {
         harness.crash();
         assertThat(harness.engine().mayHaveLostData()).isTrue();
         probe.updatePendingRepairs(
-                new PendingRepairChange.AcknowledgeDataLoss(List.of(DATA_LOSS_REPAIR)));
+                new PendingRepairChange.AcknowledgeLostWrites(List.of(DATA_LOSS_REPAIR)));
         assertThat(harness.engine().mayHaveLostData()).isFalse();
     }
 

@@ -34,7 +34,7 @@ public sealed interface Routing {
      */
     @SuppressWarnings(
             "ArrayRecordComponent") // never compared; an array is compact enough for one entry per
-                                    // key
+    // key
     record ToReplicas(int[][] replicasByKey) implements Routing {
         @Override
         public int endpointFor(int key, int preferredEndpoint, RandomGenerator random) {

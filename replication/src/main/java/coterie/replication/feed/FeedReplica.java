@@ -1,6 +1,6 @@
 package coterie.replication.feed;
 
-import coterie.replication.quorum.replica.DataLossTracker;
+import coterie.replication.quorum.replica.LostWritesTracker;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.RegisterRowDecoder;
 import coterie.replication.strong.StrongShard;
@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 /** Serves other nodes' requests for one shard's change indexes, and their watches of its keys. */
 public final class FeedReplica {
     private final ShardContext shard;
-    private final DataLossTracker dataLossTracker;
+    private final LostWritesTracker lostWritesTracker;
     private final StrongShard strongShard;
     private final List<PartitionId> partitions;
     private final int shardCount;
@@ -32,12 +32,12 @@ public final class FeedReplica {
      */
     public FeedReplica(
             ShardContext shard,
-            DataLossTracker dataLossTracker,
+            LostWritesTracker lostWritesTracker,
             StrongShard strongShard,
             List<PartitionId> partitions,
             int shardCount) {
         this.shard = shard;
-        this.dataLossTracker = dataLossTracker;
+        this.lostWritesTracker = lostWritesTracker;
         this.strongShard = strongShard;
         this.partitions = partitions;
         this.shardCount = shardCount;
@@ -105,7 +105,7 @@ public final class FeedReplica {
                     && shard.placement().isReplica(partition, shard.self(), n)
                     && !(filter.forRegisters()
                             ? strongShard.isCompleteReplicaOf(partition)
-                            : dataLossTracker.countsForStrictRead(
+                            : lostWritesTracker.countsForStrictRead(
                                     partition, filter.bucket(), n, n / 2 + 1))) {
                 return false;
             }

@@ -98,7 +98,7 @@ public final class AntiEntropy {
         urgentPairs.clear();
         scheduledPairs.clear();
         droppedHintRepair.onRingChanged();
-        repairContext.dataLossTracker().onRingChanged();
+        repairContext.lostWritesTracker().onRingChanged();
         if (status.running()) {
             startRound(status.round());
         }
@@ -143,7 +143,7 @@ public final class AntiEntropy {
                                 });
             }
         }
-        repairContext.dataLossTracker().onRingChanged();
+        repairContext.lostWritesTracker().onRingChanged();
         retryPendingRepairsPeriodically();
     }
 
@@ -170,14 +170,14 @@ public final class AntiEntropy {
             }
             shard.engine()
                     .updatePendingRepairs(
-                            new PendingRepairChange.AcknowledgeDataLoss(List.copyOf(repairs)),
+                            new PendingRepairChange.AcknowledgeLostWrites(List.copyOf(repairs)),
                             this::runPendingRepairs);
         }
     }
 
     private void retryPendingRepairsPeriodically() {
         recordDataLossRepairs();
-        repairContext.dataLossTracker().reschedulePendingRepairs();
+        repairContext.lostWritesTracker().reschedulePendingRepairs();
         runPendingRepairs();
         long jitter = shard.environment().random().nextLong(RETRY_NANOS / 4);
         shard.environment().schedule(RETRY_NANOS + jitter, this::retryPendingRepairsPeriodically);

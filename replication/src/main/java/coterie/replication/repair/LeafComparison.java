@@ -1,6 +1,6 @@
 package coterie.replication.repair;
 
-import coterie.replication.quorum.replica.DataLossTracker;
+import coterie.replication.quorum.replica.LostWritesTracker;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Operation;
 import coterie.replication.transport.message.PeerReply;
@@ -45,7 +45,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
 
     static final long TIMEOUT_NANOS = 600_000_000_000L;
 
-    private final DataLossTracker dataLossTracker;
+    private final LostWritesTracker lostWritesTracker;
     private final CommonRecords commonRecords;
     private final ComparisonScope scope;
     private final HashRange range;
@@ -78,7 +78,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
             ComparisonScope scope,
             Consumer<Result> listener) {
         super(repairContext.shard(), TIMEOUT_NANOS, listener);
-        this.dataLossTracker = repairContext.dataLossTracker();
+        this.lostWritesTracker = repairContext.lostWritesTracker();
         this.commonRecords = commonRecords;
         this.scope = scope;
         this.localResumeAfter = scope.after();
@@ -191,7 +191,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
                     yield null;
                 }
                 if (!found.record().verified()) {
-                    dataLossTracker.recoverRecord(key);
+                    lostWritesTracker.recoverRecord(key);
                 }
                 yield new Version(key, ExpectedVersion.of(key, found.record()).digest());
             }

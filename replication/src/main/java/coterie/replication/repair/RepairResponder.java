@@ -48,7 +48,7 @@ public final class RepairResponder {
         this.shape = repairContext.treeShape();
         this.antiEntropy = antiEntropy;
         this.tombstoneCollector = tombstoneCollector;
-        this.transferSource = new TransferSource(shard, repairContext.dataLossTracker());
+        this.transferSource = new TransferSource(shard, repairContext.lostWritesTracker());
     }
 
     public void serve(NodeId from, RepairRequest<?> request) {
@@ -195,7 +195,7 @@ public final class RepairResponder {
                                                 >= leaves.minReplicaCount()) {
                                     versions.add(ExpectedVersion.of(entry.key(), found.record()));
                                 } else if (entry.lookup() instanceof RecordLookup.Corrupt) {
-                                    repairContext.dataLossTracker().recoverRecord(entry.key());
+                                    repairContext.lostWritesTracker().recoverRecord(entry.key());
                                 }
                             }
                             PeerReply reply =

@@ -1,6 +1,6 @@
 package coterie.replication.repair;
 
-import coterie.replication.quorum.replica.DataLossTracker;
+import coterie.replication.quorum.replica.LostWritesTracker;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.PartitionScanner;
@@ -44,15 +44,15 @@ public final class Scrub {
     private static final long SECOND_NANOS = 1_000_000_000L;
 
     private final ShardContext shard;
-    private final DataLossTracker dataLossTracker;
+    private final LostWritesTracker lostWritesTracker;
     private final List<PartitionId> partitions;
     private long passStartNanos;
     private volatile ScrubStatus status = new ScrubStatus(0, 0, 0);
 
     public Scrub(
-            ShardContext shard, DataLossTracker dataLossTracker, List<PartitionId> partitions) {
+            ShardContext shard, LostWritesTracker lostWritesTracker, List<PartitionId> partitions) {
         this.shard = shard;
-        this.dataLossTracker = dataLossTracker;
+        this.lostWritesTracker = lostWritesTracker;
         this.partitions = new ArrayList<>(partitions);
     }
 
@@ -103,7 +103,7 @@ public final class Scrub {
             if (!entry.lookup().verified()) {
                 corrupt++;
                 shard.recordEvent(Event.SCRUB_FOUND_CORRUPTION);
-                dataLossTracker.recoverRecord(entry.key());
+                lostWritesTracker.recoverRecord(entry.key());
             }
         }
         status =

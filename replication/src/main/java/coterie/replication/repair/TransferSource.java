@@ -1,6 +1,6 @@
 package coterie.replication.repair;
 
-import coterie.replication.quorum.replica.DataLossTracker;
+import coterie.replication.quorum.replica.LostWritesTracker;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.ReplicaPlacement;
 import coterie.replication.shard.ShardContext;
@@ -37,11 +37,11 @@ final class TransferSource {
     private static final long LOOKUP_COST_BYTES = 128;
 
     private final ShardContext shard;
-    private final DataLossTracker dataLossTracker;
+    private final LostWritesTracker lostWritesTracker;
 
-    TransferSource(ShardContext shard, DataLossTracker dataLossTracker) {
+    TransferSource(ShardContext shard, LostWritesTracker lostWritesTracker) {
         this.shard = shard;
-        this.dataLossTracker = dataLossTracker;
+        this.lostWritesTracker = lostWritesTracker;
     }
 
     /**
@@ -150,7 +150,7 @@ final class TransferSource {
                 }
                 records.add(new RepairReply.RecordCopy(entry.key(), record.toReplicated()));
             } else if (entry.lookup() instanceof RecordLookup.Corrupt) {
-                dataLossTracker.recoverRecord(entry.key());
+                lostWritesTracker.recoverRecord(entry.key());
             }
             last = entry.key();
         }

@@ -85,7 +85,7 @@ final class RegisterCatchUp {
                 sources.add(member);
             } else {
                 sourcesNeeded--; // without a registered disk it has never voted, so there is
-                                 // nothing to fetch
+                // nothing to fetch
             }
         }
     }

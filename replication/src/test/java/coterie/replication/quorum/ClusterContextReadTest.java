@@ -66,7 +66,7 @@ class ClusterContextReadTest {
         fixture.n1()
                 .engine()
                 .updatePendingRepairs(
-                        new PendingRepairChange.AcknowledgeDataLoss(List.of()), () -> {});
+                        new PendingRepairChange.AcknowledgeLostWrites(List.of()), () -> {});
         fixture.store(fixture.n1(), key, ON_PRIMARIES);
         GetRequest request =
                 new GetRequest(

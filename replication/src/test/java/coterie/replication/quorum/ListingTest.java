@@ -42,7 +42,8 @@ class ListingTest {
         NODES.forEach(node ->
                 cluster.engine(node)
                         .updatePendingRepairs(
-                                new PendingRepairChange.AcknowledgeDataLoss(List.of()), () -> {}));
+                                new PendingRepairChange.AcknowledgeLostWrites(List.of()),
+                                () -> {}));
         cluster.advanceMillis(20);
         return cluster;
     }

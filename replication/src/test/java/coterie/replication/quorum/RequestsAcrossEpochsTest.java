@@ -219,11 +219,11 @@ class RequestsAcrossEpochsTest {
         fixture.n1()
                 .engine()
                 .updatePendingRepairs(
-                        new PendingRepairChange.AcknowledgeDataLoss(List.of()), () -> {});
+                        new PendingRepairChange.AcknowledgeLostWrites(List.of()), () -> {});
         fixture.n2()
                 .engine()
                 .updatePendingRepairs(
-                        new PendingRepairChange.AcknowledgeDataLoss(List.of()), () -> {});
+                        new PendingRepairChange.AcknowledgeLostWrites(List.of()), () -> {});
         adopt(joinBegun);
         get();
         assertThat(readsSentTo(outgoingPrimary())).hasSize(1);

@@ -101,7 +101,7 @@ class SloppyRequestTest {
         fixture.n1()
                 .engine()
                 .updatePendingRepairs(
-                        new PendingRepairChange.AcknowledgeDataLoss(List.of()), () -> {});
+                        new PendingRepairChange.AcknowledgeLostWrites(List.of()), () -> {});
         fixture.advanceMillis(20);
     }
 

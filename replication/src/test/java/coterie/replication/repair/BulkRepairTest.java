@@ -80,7 +80,7 @@ class BulkRepairTest {
         fixture.n1()
                 .engine()
                 .updatePendingRepairs(
-                        new PendingRepairChange.AcknowledgeDataLoss(List.of(pendingRepair)),
+                        new PendingRepairChange.AcknowledgeLostWrites(List.of(pendingRepair)),
                         () -> {});
         fixture.advanceMillis(100);
         return fixture;

@@ -39,7 +39,7 @@ class ScrubTest {
         Scrub scrub =
                 new Scrub(
                         fixture.n1().context(),
-                        fixture.n1().dataLossTracker(),
+                        fixture.n1().lostWritesTracker(),
                         fixture.ring().partitioner().all());
         simulateSecond(fixture, requestsPerSecond);
         simulateSecond(fixture, requestsPerSecond);

@@ -281,7 +281,7 @@ public final class SideTableTransaction {
                             ShardTable.PENDING_REPAIRS, RowKeys.pendingRepair(pendingRepair));
                 }
             }
-            case PendingRepairChange.AcknowledgeDataLoss(List<PendingRepair> repairs) -> {
+            case PendingRepairChange.AcknowledgeLostWrites(List<PendingRepair> repairs) -> {
                 repairs.forEach(this::recordPendingRepair);
                 changes.setMayHaveLostData(false);
             }

@@ -11,7 +11,7 @@ import java.util.Arrays;
  */
 @SuppressWarnings(
         "ArrayRecordComponent") // equals compares the contents, and copying on each read is too
-                                // costly
+// costly
 public record Content(String contentType, byte[] bytes, long expiresAtMillis) implements Value {
     /**
      * The reserved content type of map entries, which clients cannot send. An entry's bytes begin

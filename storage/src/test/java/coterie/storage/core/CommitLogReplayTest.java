@@ -100,7 +100,7 @@ class CommitLogReplayTest {
     void writeEachKeySeveralTimesWithoutFlushing() {
         shard.engine()
                 .updatePendingRepairs(
-                        new PendingRepairChange.AcknowledgeDataLoss(List.of()), () -> {});
+                        new PendingRepairChange.AcknowledgeLostWrites(List.of()), () -> {});
         shard.restart();
         for (int round = 0; round < ROUNDS; round++) {
             durableCount = 0;

@@ -115,7 +115,7 @@ class FlushPacingTest {
         durableCount = 0;
         shard.engine()
                 .updatePendingRepairs(
-                        new PendingRepairChange.AcknowledgeDataLoss(List.of()),
+                        new PendingRepairChange.AcknowledgeLostWrites(List.of()),
                         () -> durableCount++);
         shard.runUntil(() -> durableCount == 1);
 

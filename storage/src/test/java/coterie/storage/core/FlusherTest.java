@@ -335,7 +335,7 @@ class FlusherTest {
     void losingTheLogDuringAFlushIsDetectedAsDataLoss() throws IOException {
         shard.engine()
                 .updatePendingRepairs(
-                        new PendingRepairChange.AcknowledgeDataLoss(List.of()), () -> {});
+                        new PendingRepairChange.AcknowledgeLostWrites(List.of()), () -> {});
         shard.restart();
         assertThat(shard.engine().mayHaveLostData()).isFalse();
         writeAndFlushChunks(1);

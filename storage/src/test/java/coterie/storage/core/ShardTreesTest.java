@@ -144,7 +144,7 @@ final class ShardTreesTest {
 
         shard.engine()
                 .updatePendingRepairs(
-                        new PendingRepairChange.AcknowledgeDataLoss(List.of()),
+                        new PendingRepairChange.AcknowledgeLostWrites(List.of()),
                         shard::requestFlush);
         shard.runUntil(() -> !shard.engine().mayHaveLostData());
         flush();

@@ -147,7 +147,7 @@ final class ChildProcess implements AutoCloseable {
     void kill() throws InterruptedException {
         process.toHandle()
                 .destroyForcibly(); // Process.destroyForcibly would close the pipe before it is
-                                    // read
+        // read
         process.waitFor();
         reader.join();
     }

@@ -126,7 +126,7 @@ final class LmdbSideTableTest {
         long repairCommit;
         long order;
         try (LmdbTestStore store = open(SETTINGS)) {
-            updatePendingRepairs(store, new PendingRepairChange.AcknowledgeDataLoss(List.of()));
+            updatePendingRepairs(store, new PendingRepairChange.AcknowledgeLostWrites(List.of()));
             update(store, HINT, LmdbTestStore.put("red"));
             order = hints(store).getFirst().hint().order();
             store.update(LmdbTestStore.key("pear"), LmdbTestStore.put("x"));

@@ -176,7 +176,7 @@ final class LogReplayTest {
     private static void acknowledgeDataLoss(LmdbTestStore store) {
         CompletableFuture<Boolean> durable = new CompletableFuture<>();
         store.engine.updatePendingRepairs(
-                new PendingRepairChange.AcknowledgeDataLoss(List.of()),
+                new PendingRepairChange.AcknowledgeLostWrites(List.of()),
                 () -> durable.complete(true));
         assertThat(durable.join()).isTrue();
     }

@@ -80,7 +80,7 @@ final class StrongKeyLoad implements AutoCloseable {
             if (outcome instanceof Failure) {
                 retryPermits
                         .acquireUninterruptibly(); // otherwise a dead node's clients would flood
-                                                   // the history
+                // the history
             } else {
                 completed.incrementAndGet();
             }

@@ -50,11 +50,11 @@ public final class Replica {
     static final long MAX_PAUSE_MILLIS = 1_000;
 
     private final ShardContext shard;
-    private final DataLossTracker dataLossTracker;
+    private final LostWritesTracker lostWritesTracker;
 
-    public Replica(ShardContext shard, DataLossTracker dataLossTracker) {
+    public Replica(ShardContext shard, LostWritesTracker lostWritesTracker) {
         this.shard = shard;
-        this.dataLossTracker = dataLossTracker;
+        this.lostWritesTracker = lostWritesTracker;
     }
 
     public void read(NodeId from, PeerRequest.Read request) {
@@ -79,13 +79,13 @@ public final class Replica {
 
     private PeerReply.ReadReply readReply(PeerRequest.Read request, RecordLookup lookup) {
         if (!lookup.verified()) {
-            dataLossTracker.recoverRecord(request.key());
+            lostWritesTracker.recoverRecord(request.key());
         }
         int replicaCount =
                 lookup instanceof RecordLookup.Found found ? found.record().replicaCount() : 0;
         boolean verified =
                 lookup.verified()
-                        && dataLossTracker.countsForStrictRead(
+                        && lostWritesTracker.countsForStrictRead(
                                 request.key(), request.n(), request.r());
         PeerReply.ReadReply reply =
                 new PeerReply.ReadReply(
@@ -264,7 +264,7 @@ public final class Replica {
                                                         shard.epoch(),
                                                         page.entries(),
                                                         page.resumeAfter(),
-                                                        dataLossTracker.countsForStrictRead(
+                                                        lostWritesTracker.countsForStrictRead(
                                                                 request.partition(),
                                                                 request.bucket(),
                                                                 readQuorum.n(),
@@ -297,7 +297,7 @@ public final class Replica {
     }
 
     private boolean countsForQuorum(RangeFetch fetch) {
-        return dataLossTracker.countsForStrictRead(
+        return lostWritesTracker.countsForStrictRead(
                 fetch.keys().partition(), fetch.keys().bucket(), fetch.n(), fetch.r());
     }
 

@@ -1,6 +1,6 @@
 package coterie.replication.repair.transfer;
 
-import coterie.replication.quorum.replica.DataLossTracker;
+import coterie.replication.quorum.replica.LostWritesTracker;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.PartitionScanner;
@@ -42,7 +42,7 @@ final class Handover {
             new Backoff(500_000_000L, HandoverScheduler.RECHECK_INTERVAL_NANOS);
 
     private final ShardContext shard;
-    private final DataLossTracker dataLossTracker;
+    private final LostWritesTracker lostWritesTracker;
     private final PartitionId partition;
     private final boolean shouldDrop;
     private final Epoch epoch;
@@ -57,11 +57,11 @@ final class Handover {
      */
     Handover(
             ShardContext shard,
-            DataLossTracker dataLossTracker,
+            LostWritesTracker lostWritesTracker,
             PartitionId partition,
             boolean shouldDrop) {
         this.shard = shard;
-        this.dataLossTracker = dataLossTracker;
+        this.lostWritesTracker = lostWritesTracker;
         this.partition = partition;
         this.shouldDrop = shouldDrop;
         this.epoch = shard.epoch();
@@ -156,7 +156,7 @@ final class Handover {
                     && record.replicaCount() <= preferenceListIndex) {
                 if (shouldDrop && !record.verified()) {
                     hasUnverifiedRecords = true;
-                    dataLossTracker.recoverRecord(entry.key());
+                    lostWritesTracker.recoverRecord(entry.key());
                 } else {
                     surplus.add(new PageHandover.SurplusRecord(entry.key(), record));
                 }

@@ -43,7 +43,7 @@ import java.util.TreeSet;
  * Asking a majority of the members does not help either, because the write's quorum may consist of
  * A and nodes outside that majority.
  */
-public final class DataLossTracker {
+public final class LostWritesTracker {
 
     private final ShardContext shard;
     private final DroppedHintRepair droppedHintRepair;
@@ -53,7 +53,7 @@ public final class DataLossTracker {
     /**
      * @param droppedHintRepair is notified of partitions with a corrupt record
      */
-    public DataLossTracker(ShardContext shard, DroppedHintRepair droppedHintRepair) {
+    public LostWritesTracker(ShardContext shard, DroppedHintRepair droppedHintRepair) {
         this.shard = shard;
         this.droppedHintRepair = droppedHintRepair;
     }

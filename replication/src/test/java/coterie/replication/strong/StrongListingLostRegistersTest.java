@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests listings when replicas have corrupt, obsolete or incomplete registers. */
-class StrongListingDataLossTest {
+class StrongListingLostRegistersTest {
 
     private static final List<String> KEYS =
             IntStream.range(10, 30).mapToObj(i -> "k" + i).toList();
