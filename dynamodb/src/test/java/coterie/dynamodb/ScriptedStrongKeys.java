@@ -237,9 +237,8 @@ final class ScriptedStrongKeys {
         }
 
         private static Access classifyAccess(String bucket, Access access) {
-            /* The names of the metadata buckets end with "s@". */ return bucket.endsWith("s@")
-                    ? Access.OTHER
-                    : access;
+            // The names of the metadata buckets end with "s@".
+            return bucket.endsWith("s@") ? Access.OTHER : access;
         }
 
         @Override

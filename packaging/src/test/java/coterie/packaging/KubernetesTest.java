@@ -35,16 +35,16 @@ class KubernetesTest {
     @TempDir private Path directory;
 
     private Shell fakePod(String name) throws Exception {
-        /* FOUNDING tells start.sh that the initial pods may bootstrap a new cluster. */ Shell
-                shell =
-                        new Shell(directory)
-                                .with("PATH", directory + ":" + System.getenv("PATH"))
-                                .with("POD_NAME", name)
-                                .with("POD_NAMESPACE", "ns")
-                                .with("POD_UID", "aa-1")
-                                .with("FOUNDING", true)
-                                .with("TMPDIR", directory)
-                                .with("SERVICE_ACCOUNT", directory);
+        // FOUNDING tells start.sh that the initial pods may bootstrap a new cluster.
+        Shell shell =
+                new Shell(directory)
+                        .with("PATH", directory + ":" + System.getenv("PATH"))
+                        .with("POD_NAME", name)
+                        .with("POD_NAMESPACE", "ns")
+                        .with("POD_UID", "aa-1")
+                        .with("FOUNDING", true)
+                        .with("TMPDIR", directory)
+                        .with("SERVICE_ACCOUNT", directory);
         for (MatchResult variable :
                 Pattern.compile("(COTERIE_\\w+)=(\\S+)")
                         .matcher(Files.readString(Shell.ROOT.resolve("Dockerfile")))

@@ -227,8 +227,8 @@ public final class Shard {
      */
     TransferStatus transferStatus() {
         TransferStatus status = transfers.status();
-        /* Adds the partitions whose strong keys are not fetched yet. */ return status.plusFetches(
-                strongShard.status().learningPartitions());
+        // Adds the partitions whose strong keys are not fetched yet.
+        return status.plusFetches(strongShard.status().learningPartitions());
     }
 
     /** The component that fetches and hands over partitions during a ring change. */

@@ -40,8 +40,8 @@ public record LoadPlan(
         requireAtLeast("warmup", 0, warmup.toMillis());
         requireAtLeast("seconds", 1, duration.toMillis());
         requireAtLeast("runs", 1, runs);
-        /* --patience-ms is the option for the client's timeout. */ requireAtLeast(
-                "patience-ms", 1, timeout.toMillis());
+        // --patience-ms is the option for the client's timeout.
+        requireAtLeast("patience-ms", 1, timeout.toMillis());
         requireAtLeast("threads", 1, threads);
         requireAtLeast("contexts", 1, contextsPerClient);
         if (!Key.isClientBucket(bucket)) {

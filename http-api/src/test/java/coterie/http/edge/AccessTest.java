@@ -38,8 +38,8 @@ class AccessTest {
     @AutoClose private final ApiServer api = withTokenSupport(new ApiServer(3));
 
     private static ApiServer withTokenSupport(ApiServer api) {
-        /* Access tokens need cluster version 0.2, which this command sets, and a cluster id. */ api
-                .store.commit(new Command.SetStrongCopies(3));
+        // Access tokens need cluster version 0.2, which this command sets, and a cluster id.
+        api.store.commit(new Command.SetStrongCopies(3));
         api.store.commit(new Command.Identify(new ClusterId("00000000000000aa")));
         return api;
     }

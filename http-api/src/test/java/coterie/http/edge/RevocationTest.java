@@ -48,8 +48,8 @@ class RevocationTest {
     }
 
     private void sendHeaders(AccessLoss loss, String request, String headers) {
-        /* Setting the lease raises the cluster version to 0.3, which adds watches. */ api.store
-                .commit(new Command.SetLease(LeaseMetadata.DEFAULT.durationNanos(), Epoch.FIRST));
+        // Setting the lease raises the cluster version to 0.3, which adds watches.
+        api.store.commit(new Command.SetLease(LeaseMetadata.DEFAULT.durationNanos(), Epoch.FIRST));
         if (loss == AccessLoss.TOKEN_REVOKED) {
             api.store.commit(ADD_APP);
         }

@@ -254,8 +254,8 @@ class BatchRouteTest {
 
     @Test
     void theRoleIsCheckedForEachRequest() {
-        /* Access tokens need cluster version 0.2, which this command sets, and a cluster id. */ api
-                .store.commit(new Command.SetStrongCopies(3));
+        // Access tokens need cluster version 0.2, which this command sets, and a cluster id.
+        api.store.commit(new Command.SetStrongCopies(3));
         api.store.commit(new Command.Identify(new ClusterId("00000000000000aa")));
         String admin =
                 "Authorization: Bearer "

@@ -45,8 +45,8 @@ class ChangesRouteTest {
     @AutoClose private final ApiServer api = new ApiServer(3, new FakeStrongKeys());
 
     private void upgradeCluster() {
-        /* Setting the lease raises the cluster version to 0.3, which adds feeds. */ api.store
-                .commit(new Command.SetLease(LeaseMetadata.DEFAULT.durationNanos(), Epoch.FIRST));
+        // Setting the lease raises the cluster version to 0.3, which adds feeds.
+        api.store.commit(new Command.SetLease(LeaseMetadata.DEFAULT.durationNanos(), Epoch.FIRST));
     }
 
     private static void assertProblem(

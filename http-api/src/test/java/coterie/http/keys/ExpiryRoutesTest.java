@@ -43,8 +43,8 @@ class ExpiryRoutesTest {
     }
 
     private void upgradeCluster() {
-        /* Setting the lease raises the cluster version to 0.3, which adds expiry. */ api.store
-                .commit(new Command.SetLease(LeaseMetadata.DEFAULT.durationNanos(), Epoch.FIRST));
+        // Setting the lease raises the cluster version to 0.3, which adds expiry.
+        api.store.commit(new Command.SetLease(LeaseMetadata.DEFAULT.durationNanos(), Epoch.FIRST));
         api.store.clusterMillis = NOW;
     }
 

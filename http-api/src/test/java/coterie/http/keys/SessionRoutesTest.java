@@ -78,8 +78,8 @@ class SessionRoutesTest {
     @Test
     void bucketReportsPreviousReplicaCountsUntilTheyAreExplicitlyCleared() {
         String bucket = "/v1/buckets/b";
-        /* Raises the cluster version to 0.2, which records a bucket's previous replica counts. */ api
-                .store.propose(new Command.SetStrongCopies(3), 1, _ -> {});
+        // Raises the cluster version to 0.2, which records a bucket's previous replica counts.
+        api.store.propose(new Command.SetStrongCopies(3), 1, _ -> {});
         api.put(bucket, "{\"n\":5}");
         api.put(bucket, "{\"n\":2}");
         assertThat(api.request("GET", bucket).header("Coterie-Earlier-N")).isEqualTo("3, 5");

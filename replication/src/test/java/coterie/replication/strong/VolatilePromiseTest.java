@@ -41,8 +41,8 @@ class VolatilePromiseTest {
         List.of("n1", "n2", "n3")
                 .forEach(node -> StrongScriptedCluster.registerDisk(cluster, node));
         cluster.advanceMillis(15_000);
-        /* The first write stores the partition's promise ceiling. */ putOrDelete(
-                cluster, "n1", "first", "stores the ceiling");
+        // The first write stores the partition's promise ceiling.
+        putOrDelete(cluster, "n1", "first", "stores the ceiling");
         cluster.advanceMillis(100);
     }
 
