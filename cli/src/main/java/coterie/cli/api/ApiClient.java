@@ -144,9 +144,8 @@ public final class ApiClient {
      * @param contentType the type of the body, or null
      * @param expires the {@code Coterie-Expires} header, or null
      */
-    @SuppressWarnings("ArrayRecordComponent")
-    public // never compared
-    record ApiResponse(
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    public record ApiResponse(
             int status,
             @Nullable String context,
             @Nullable String etag,

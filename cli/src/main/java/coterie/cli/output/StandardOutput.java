@@ -44,9 +44,9 @@ public final class StandardOutput implements AutoCloseable {
         }
     }
 
-    @SuppressWarnings("SystemConsoleNull")
-    public // since JDK 25, System.console() is null without a terminal
-    static boolean isTerminal() {
+    @SuppressWarnings(
+            "SystemConsoleNull") // since JDK 25, System.console() is null without a terminal
+    public static boolean isTerminal() {
         var console = System.console();
         return console != null && console.isTerminal();
     }

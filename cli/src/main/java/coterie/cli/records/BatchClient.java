@@ -42,9 +42,8 @@ public final class BatchClient {
      *
      * @param line its JSON, which begins with the status
      */
-    @SuppressWarnings("ArrayRecordComponent")
-    public // never compared
-    record Result(int status, @Nullable String context, byte[] line) {
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    public record Result(int status, @Nullable String context, byte[] line) {
 
         public boolean isFound() {
             return status == 200 || status == 300;

@@ -58,9 +58,8 @@ public final class ExportLine {
      * @param writtenAt the write time in ISO 8601, which sorts chronologically; empty if unknown
      * @param expiry a time in ISO 8601, {@link #NEVER}, or empty for the bucket's default
      */
-    @SuppressWarnings("ArrayRecordComponent")
-    public // equals is never called
-    record ImportValue(
+    @SuppressWarnings("ArrayRecordComponent") // equals is never called
+    public record ImportValue(
             String contentType, byte @Nullable [] bytes, String writtenAt, String expiry) {
         /** The time to live of a value that does not expire. */
         static final String NEVER = "none";

@@ -29,9 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param lineNumber its line number, from 1, for messages
  * @param siblings the values that the key should have
  */
-@SuppressWarnings("ArrayRecordComponent")
-public // never compared
-record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> siblings) {
+@SuppressWarnings("ArrayRecordComponent") // never compared
+public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> siblings) {
 
     private static final int MAX_MERGE_ATTEMPTS = 12;
     private static final long FIRST_MERGE_PAUSE_NANOS = 5_000_000;
