@@ -57,6 +57,8 @@
         <juniversalchardet.version>2.5.2</juniversalchardet.version>
         <junit.version>6.1.3</junit.version>
         <lmdbjava.version>0.9.3</lmdbjava.version>
+        <!-- 1.5.7-20 to 1.6.0-1 spend 0.4 s of CPU time on their first call, linking foreign functions. -->
+        <zstd.version>1.5.7-15</zstd.version>
         <logback.version>1.6.10</logback.version>
         <micrometer.version>1.17.2</micrometer.version>
         <netty.version>4.2.21.Final</netty.version>
@@ -286,6 +288,11 @@
                 <groupId>org.lmdbjava</groupId>
                 <artifactId>lmdbjava</artifactId>
                 <version>${lmdbjava.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>com.github.luben</groupId>
+                <artifactId>zstd-jni</artifactId>
+                <version>${zstd.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.openjdk.jmh</groupId>

@@ -27,6 +27,10 @@
             <groupId>org.lmdbjava</groupId>
             <artifactId>lmdbjava</artifactId>
         </dependency>
+        <dependency>
+            <groupId>com.github.luben</groupId>
+            <artifactId>zstd-jni</artifactId>
+        </dependency>
     </dependencies>
 
     <build>

@@ -68,7 +68,7 @@ class ModulesTest {
     }
 
     @Test
-    void storageDependsOnlyOnRingAndLmdb() {
+    void storageDependsOnlyOnRingLmdbAndZstd() {
         classes()
                 .that(inModule("storage"))
                 .should()
@@ -76,7 +76,9 @@ class ModulesTest {
                         inModule("storage")
                                 .or(inModule("ring"))
                                 .or(JDK_AND_JSPECIFY)
-                                .or(resideInAnyPackage("org.lmdbjava..")))
+                                .or(
+                                        resideInAnyPackage(
+                                                "org.lmdbjava..", "com.github.luben.zstd..")))
                 .check(productionClasses);
     }
 

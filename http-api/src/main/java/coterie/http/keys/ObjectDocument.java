@@ -228,8 +228,9 @@ public final class ObjectDocument {
             throws IOException {
         writeExpiry(content, json);
         MediaType type = MediaType.of(content.contentType());
-        if (type.isJson() && (!isOneLine || canEmbedInOneLine(content.bytes()))) {
-            String text = decode(content.bytes(), StandardCharsets.UTF_8);
+        byte[] bytes = content.bytes();
+        if (type.isJson() && (!isOneLine || canEmbedInOneLine(bytes))) {
+            String text = decode(bytes, StandardCharsets.UTF_8);
             if (text != null && Json.isValidJson(text)) {
                 json.writeFieldName("json");
                 json.writeRawValue(text);
@@ -237,20 +238,20 @@ public final class ObjectDocument {
             }
         }
         Charset charset = type.charset();
-        if (type.isText() && StandardCharsets.UTF_8.equals(charset) && isAscii(content.bytes())) {
+        if (type.isText() && StandardCharsets.UTF_8.equals(charset) && isAscii(bytes)) {
             json.writeFieldName("text");
-            json.writeUTF8String(content.bytes(), 0, content.sizeBytes());
+            json.writeUTF8String(bytes, 0, content.sizeBytes());
             return;
         }
         String text =
                 type.isText() && charset != null && charset.canEncode()
-                        ? decode(content.bytes(), charset)
+                        ? decode(bytes, charset)
                         : null;
-        if (text != null && Arrays.equals(text.getBytes(charset), content.bytes())) {
+        if (text != null && Arrays.equals(text.getBytes(charset), bytes)) {
             json.writeStringField("text", text);
         } else {
             // Uses the JDK's vectorized Base64 encoder, which is faster than Jackson's.
-            byte[] encoded = Base64.getEncoder().encode(content.bytes());
+            byte[] encoded = Base64.getEncoder().encode(bytes);
             json.writeFieldName("base64");
             json.writeRawUTF8String(encoded, 0, encoded.length);
         }

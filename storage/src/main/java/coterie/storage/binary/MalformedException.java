@@ -4,7 +4,7 @@ package coterie.storage.binary;
  * Signals that bytes are not valid in this version of their format. The message describes the
  * problem.
  */
-public final class MalformedException extends Exception {
+public class MalformedException extends Exception {
 
     private static final long serialVersionUID = 1L;
 

@@ -5,6 +5,7 @@ import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.CompressedBlock;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
 import coterie.storage.version.Sibling;
@@ -21,8 +22,8 @@ import java.util.List;
  *
  * <p>Each actor of a context is written once, in a table that everything else refers to. Counters
  * are written as offsets from the actor's first counter. The encoding is canonical: equal objects
- * have equal bytes, and other encodings are rejected. The enclosing record or message carries the
- * format version.
+ * have equal bytes unless a value is compressed, and other encodings are rejected. The enclosing
+ * record or message carries the format version.
  */
 public final class VersionCodec {
 
@@ -33,6 +34,8 @@ public final class VersionCodec {
     private static final int CONTENT = 1;
     private static final int EXPIRING_CONTENT = 2;
     private static final int EXPIRED = 3;
+    private static final int COMPRESSED = 4;
+    private static final int EXPIRING_COMPRESSED = 5;
 
     private VersionCodec() {}
 
@@ -144,17 +147,24 @@ public final class VersionCodec {
 
     /** Writes a value. */
     public static void encode(Output out, Value value) {
+        out.u8(kindOf(value));
         if (value.hasExpiry()) {
-            out.u8(value instanceof Content ? EXPIRING_CONTENT : EXPIRED);
             out.u64(value.expiresAtMillis());
-        } else {
-            out.u8(value instanceof Content ? CONTENT : TOMBSTONE);
         }
         if (value instanceof Content content) {
             out.text(content.contentType());
-            out.varint(content.bytes().length);
-            out.bytes(content.bytes());
+            out.varint(content.stored().length);
+            out.bytes(content.stored());
         }
+    }
+
+    private static int kindOf(Value value) {
+        return switch (value) {
+            case Tombstone _ -> value.hasExpiry() ? EXPIRED : TOMBSTONE;
+            case Content content when content.isCompressed() ->
+                    value.hasExpiry() ? EXPIRING_COMPRESSED : COMPRESSED;
+            case Content _ -> value.hasExpiry() ? EXPIRING_CONTENT : CONTENT;
+        };
     }
 
     /** Reads a value. Its bytes are a copy. */
@@ -171,8 +181,20 @@ public final class VersionCodec {
                         ? SiblingsDelta.PLACEHOLDER.expiringAt(expiresAtMillis)
                         : new Content(contentType, in.bytes(length), expiresAtMillis);
             }
+            case COMPRESSED -> decodeCompressed(in, Value.NEVER);
+            case EXPIRING_COMPRESSED -> decodeCompressed(in, decodeExpiry(in));
             default -> throw new MalformedException("value has unknown kind " + kind);
         };
+    }
+
+    private static Content decodeCompressed(Input in, long expiresAtMillis)
+            throws MalformedException {
+        Content content = new Content(in.text(), in.bytes(in.count(1)), true, expiresAtMillis);
+        if (content.isMapEntry()) {
+            throw new MalformedException("a map entry is compressed");
+        }
+        CompressedBlock.verify(content.stored());
+        return content;
     }
 
     private static long decodeExpiry(Input in) throws MalformedException {

@@ -3,21 +3,29 @@ package coterie.storage.version;
 import java.util.Arrays;
 
 /**
- * A stored value as the client sent it.
+ * A stored value as the client sent it. Whether it is compressed affects only its encoding, not its
+ * size, checksum or equality.
  *
  * @param contentType the {@code Content-Type} header's text, as given
- * @param bytes the value, which is shared without copying and must not be modified
+ * @param stored the value or its {@link CompressedBlock}, which is shared without copying and must
+ *     not be modified
  * @param expiresAtMillis when the value expires, or {@link #NEVER}
  */
 @SuppressWarnings(
         "ArrayRecordComponent") // equals compares the contents, and copying on each read is too
 // costly
-public record Content(String contentType, byte[] bytes, long expiresAtMillis) implements Value {
+public record Content(String contentType, byte[] stored, boolean isCompressed, long expiresAtMillis)
+        implements Value {
     /**
      * The reserved content type of map entries, which clients cannot send. An entry's bytes begin
      * with a varint revision and a kind byte, which is 0 for a counter total.
      */
     public static final String MAP_ENTRY_TYPE = "\0entry";
+
+    /** An uncompressed value. */
+    public Content(String contentType, byte[] bytes, long expiresAtMillis) {
+        this(contentType, bytes, false, expiresAtMillis);
+    }
 
     /** A value that does not expire. */
     public Content(String contentType, byte[] bytes) {
@@ -26,7 +34,27 @@ public record Content(String contentType, byte[] bytes, long expiresAtMillis) im
 
     /** The same value with another expiry time, or with {@link #NEVER}. */
     public Content expiringAt(long millis) {
-        return millis == expiresAtMillis ? this : new Content(contentType, bytes, millis);
+        return millis == expiresAtMillis
+                ? this
+                : new Content(contentType, stored, isCompressed, millis);
+    }
+
+    /** The value, which must not be modified. Each call decompresses a compressed value again. */
+    public byte[] bytes() {
+        return isCompressed ? CompressedBlock.decompress(stored) : stored;
+    }
+
+    /** An equal value that is compressed, or this one if that is not worthwhile. */
+    public Content compressed() {
+        byte[] block = isCompressed || isMapEntry() ? null : CompressedBlock.compress(stored);
+        return block == null ? this : new Content(contentType, block, true, expiresAtMillis);
+    }
+
+    /** The CRC-32C of {@link #bytes}. */
+    public int checksum() {
+        return isCompressed
+                ? CompressedBlock.valueChecksum(stored)
+                : CompressedBlock.checksum(stored, 0);
     }
 
     @Override
@@ -45,18 +73,18 @@ public record Content(String contentType, byte[] bytes, long expiresAtMillis) im
             return false;
         }
         int revisionEnd = 0;
-        while (bytes[revisionEnd] < 0) {
+        while (stored[revisionEnd] < 0) {
             revisionEnd++;
         }
-        return bytes[revisionEnd + 1] == 0;
+        return stored[revisionEnd + 1] == 0;
     }
 
     @Override
     public long revision() {
         long revision = 0;
         for (int i = 0; isMapEntry(); i++) {
-            revision |= (bytes[i] & 0x7FL) << (7 * i);
-            if (bytes[i] >= 0) {
+            revision |= (stored[i] & 0x7FL) << (7 * i);
+            if (stored[i] >= 0) {
                 break;
             }
         }
@@ -65,7 +93,7 @@ public record Content(String contentType, byte[] bytes, long expiresAtMillis) im
 
     @Override
     public int sizeBytes() {
-        return bytes.length;
+        return isCompressed ? CompressedBlock.valueBytes(stored) : stored.length;
     }
 
     @Override
@@ -73,19 +101,28 @@ public record Content(String contentType, byte[] bytes, long expiresAtMillis) im
         return other instanceof Content that
                 && expiresAtMillis == that.expiresAtMillis
                 && contentType.equals(that.contentType)
-                && Arrays.equals(bytes, that.bytes);
+                && hasSameBytes(that);
+    }
+
+    private boolean hasSameBytes(Content that) {
+        if (isCompressed == that.isCompressed && Arrays.equals(stored, that.stored)) {
+            return true;
+        }
+        return (isCompressed || that.isCompressed)
+                && checksum() == that.checksum()
+                && Arrays.equals(bytes(), that.bytes());
     }
 
     @Override
     public int hashCode() {
-        return 31 * contentType.hashCode() + Arrays.hashCode(bytes);
+        return 31 * contentType.hashCode() + checksum();
     }
 
     @Override
     public String toString() {
         return contentType
                 + "("
-                + bytes.length
+                + sizeBytes()
                 + " bytes)"
                 + (hasExpiry() ? " until " + expiresAtMillis : "");
     }

@@ -11,7 +11,9 @@ public sealed interface Value permits Content, Tombstone {
     /** An unknown current time. It precedes every expiry time, so it makes no value expire. */
     long NO_TIME = Long.MIN_VALUE;
 
-    /** The size that counts towards a key's limits: the content's length, or 0 for a tombstone. */
+    /**
+     * The size that counts towards a key's limits: the uncompressed length, or 0 for a tombstone.
+     */
     int sizeBytes();
 
     /** When the value expires, in milliseconds since 1970, or {@link #NEVER}. */

@@ -102,9 +102,9 @@ class VersionCodecTest {
                 .isInstanceOf(MalformedException.class);
         assertThatThrownBy(() -> VersionCodec.decodeValue(hex("01 00 FFFFFFFF07 00")))
                 .isInstanceOf(MalformedException.class);
-        assertThatThrownBy(() -> VersionCodec.decodeValue(hex("04")))
+        assertThatThrownBy(() -> VersionCodec.decodeValue(hex("06")))
                 .isInstanceOf(MalformedException.class)
-                .hasMessageContaining("unknown kind 4");
+                .hasMessageContaining("unknown kind 6");
     }
 
     @Test

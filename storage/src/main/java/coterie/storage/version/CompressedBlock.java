@@ -1,0 +1,137 @@
+package coterie.storage.version;
+
+import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdException;
+import coterie.storage.binary.MalformedException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The compressed form of a value. Its header lets a replica verify, count and compare the value
+ * without decompressing it.
+ *
+ * <pre>
+ * u32  CRC-32C of all that follows
+ * u32  the value's length
+ * u32  the value's CRC-32C
+ * …    a Zstandard frame
+ * </pre>
+ */
+public final class CompressedBlock {
+    /** Smaller values rarely save more than the headers take. */
+    static final int MIN_VALUE_BYTES = 256;
+
+    /** The slowest input of this size occupies an event loop for about 20 ms. */
+    static final int MAX_VALUE_BYTES = 1 << 20;
+
+    private static final int LEVEL = 1;
+    private static final int LENGTH_OFFSET = 4;
+    private static final int VALUE_CHECKSUM_OFFSET = 8;
+    private static final int HEADER_BYTES = 12;
+    private static final int SAMPLE_BYTES = 128;
+
+    /** A sample of random bytes has 101 ± 4 distinct ones, and a sample of text fewer than 80. */
+    private static final int MAX_DISTINCT_BYTES = 86;
+
+    private CompressedBlock() {}
+
+    /** A block has changed since it was compressed, possibly before its row was checksummed. */
+    public static final class CorruptException extends MalformedException {
+        private static final long serialVersionUID = 1L;
+
+        private CorruptException() {
+            super("a compressed value has a wrong checksum or length");
+        }
+    }
+
+    /** Returns null unless compression saves an eighth, which justifies its cost on each read. */
+    static byte @Nullable [] compress(byte[] value) {
+        int length = value.length;
+        if (length < MIN_VALUE_BYTES || length > MAX_VALUE_BYTES || looksRandom(value)) {
+            return null;
+        }
+        int capacity = (int) Zstd.compressBound(length);
+        byte[] buffer = new byte[HEADER_BYTES + capacity];
+        long frameBytes =
+                Zstd.compressByteArray(buffer, HEADER_BYTES, capacity, value, 0, length, LEVEL);
+        if (HEADER_BYTES + frameBytes > length - length / 8) {
+            return null;
+        }
+        byte[] block = Arrays.copyOf(buffer, HEADER_BYTES + (int) frameBytes);
+        ByteBuffer header = ByteBuffer.wrap(block);
+        header.putInt(LENGTH_OFFSET, length).putInt(VALUE_CHECKSUM_OFFSET, checksum(value, 0));
+        header.putInt(0, checksum(block, LENGTH_OFFSET));
+        return block;
+    }
+
+    /** Recognises encrypted and already compressed values from a sample, without allocating. */
+    private static boolean looksRandom(byte[] value) {
+        // Four longs form a set of byte values. Branches on random bytes would be mispredicted.
+        long seen0 = 0;
+        long seen1 = 0;
+        long seen2 = 0;
+        long seen3 = 0;
+        for (int i = 0; i < SAMPLE_BYTES; i++) {
+            // The offset keeps the sample from hitting one column of fixed-size rows.
+            int sample = value[i * (value.length - 8) / SAMPLE_BYTES + i / 16] & 0xFF;
+            long word = 1L << (sample / Long.SIZE);
+            int bit = sample % Long.SIZE;
+            seen0 |= (word & 1) << bit;
+            seen1 |= ((word >> 1) & 1) << bit;
+            seen2 |= ((word >> 2) & 1) << bit;
+            seen3 |= (word >> 3) << bit;
+        }
+        int distinct =
+                Long.bitCount(seen0)
+                        + Long.bitCount(seen1)
+                        + Long.bitCount(seen2)
+                        + Long.bitCount(seen3);
+        return distinct > MAX_DISTINCT_BYTES;
+    }
+
+    /** Checks a block that was read from a disk or a peer. */
+    public static void verify(byte[] block) throws CorruptException {
+        if (block.length <= HEADER_BYTES
+                || ByteBuffer.wrap(block).getInt() != checksum(block, LENGTH_OFFSET)
+                || valueBytes(block) < block.length
+                || valueBytes(block) > MAX_VALUE_BYTES) {
+            throw new CorruptException();
+        }
+    }
+
+    static byte[] decompress(byte[] block) {
+        byte[] value = new byte[valueBytes(block)];
+        try {
+            long length =
+                    Zstd.decompressByteArray(
+                            value,
+                            0,
+                            value.length,
+                            block,
+                            HEADER_BYTES,
+                            block.length - HEADER_BYTES);
+            if (length != value.length || checksum(value, 0) != valueChecksum(block)) {
+                throw new IllegalStateException("a verified block decompresses to another value");
+            }
+            return value;
+        } catch (ZstdException e) {
+            throw new IllegalStateException("a verified block cannot be decompressed", e);
+        }
+    }
+
+    static int valueBytes(byte[] block) {
+        return ByteBuffer.wrap(block).getInt(LENGTH_OFFSET);
+    }
+
+    static int valueChecksum(byte[] block) {
+        return ByteBuffer.wrap(block).getInt(VALUE_CHECKSUM_OFFSET);
+    }
+
+    static int checksum(byte[] bytes, int from) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(bytes, from, bytes.length - from);
+        return (int) checksum.getValue();
+    }
+}
