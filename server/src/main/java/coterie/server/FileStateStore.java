@@ -16,7 +16,13 @@ final class FileStateStore implements StateStore {
 
     private static final Logger LOG = LoggerFactory.getLogger(FileStateStore.class);
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
-    private static final ThreadFactory WRITERS = Thread.ofVirtual().name("saved-state").factory();
+
+    /**
+     * Not virtual threads: in JDK 25, those that wait for a class to be initialized can occupy all
+     * carrier threads, and deadlock.
+     */
+    private static final ThreadFactory WRITERS =
+            Thread.ofPlatform().daemon().name("saved-state").factory();
 
     private final DurableFile file;
     private final String description;

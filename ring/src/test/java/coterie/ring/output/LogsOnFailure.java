@@ -36,8 +36,12 @@ public final class LogsOnFailure implements BeforeAllCallback, AfterEachCallback
         printIfFailed(context);
     }
 
+    static String takeLogs() {
+        return RECENT.take();
+    }
+
     private static void printIfFailed(ExtensionContext context) {
-        String logs = RECENT.take();
+        String logs = takeLogs();
         boolean hasFailed =
                 context.getExecutionException()
                         .filter(thrown -> !(thrown instanceof TestAbortedException))

@@ -113,8 +113,9 @@ final class ShardThreads implements EngineRuntime {
             }
         } catch (InterruptedException | IOException | RuntimeException | Error e) {
             writer.stop(e);
+        } finally {
+            shutDown();
         }
-        shutDown();
     }
 
     /** Clears the signal before reading the wait time, so that no later wake-up is lost. */
@@ -132,11 +133,16 @@ final class ShardThreads implements EngineRuntime {
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
-        prefetcher.close();
-        scanExecutor.close();
-        commitExecutor.close();
-        releaseResources.run();
-        terminated.complete(null);
+        try {
+            prefetcher.close();
+            scanExecutor.close();
+            commitExecutor.close();
+            releaseResources.run();
+            terminated.complete(null);
+        } catch (RuntimeException | Error e) {
+            terminated.completeExceptionally(e);
+            throw e;
+        }
     }
 
     @Override
