@@ -141,6 +141,7 @@ public final class Shard {
         switch (request) {
             case PeerRequest.Read read -> replica.read(from, read);
             case WriteRequest.Replicate replicate -> replica.storeReplicatedWrite(from, replicate);
+            case WriteRequest.ReplicatePatch patch -> replica.storeReplicatedWrite(from, patch);
             case WriteRequest.ReplicateDelta delta -> replica.storeReplicatedWrite(from, delta);
             case WriteRequest.DeliverHint hintRequest ->
                     replica.storeHandedOffRecord(from, hintRequest);

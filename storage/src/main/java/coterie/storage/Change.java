@@ -1,6 +1,8 @@
 package coterie.storage;
 
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.MapPatch;
+import org.jspecify.annotations.Nullable;
 
 /** The result of applying an {@link Update} to a record. */
 public sealed interface Change {
@@ -10,8 +12,15 @@ public sealed interface Change {
      *
      * @param clientContext the context to return to the client, which covers only what that client
      *     has seen
+     * @param patch what an update has changed in a large map, if other replicas can apply that
+     *     alone
      */
-    record Store(StoredRecord record, CausalContext clientContext) implements Change {}
+    record Store(StoredRecord record, CausalContext clientContext, @Nullable MapPatch patch)
+            implements Change {
+        public Store(StoredRecord record, CausalContext clientContext) {
+            this(record, clientContext, null);
+        }
+    }
 
     /**
      * The record already contains the update, so nothing is written. The record may not be synced
@@ -30,8 +39,9 @@ public sealed interface Change {
     }
 
     /**
-     * A hint that does not count towards W exceeded its target's size limit. Any earlier hint is
-     * unchanged, and the same transaction records a pending repair ({@link PendingRepair}).
+     * A hint that does not count towards W exceeded its target's size limit, or is a large map. Any
+     * earlier hint is unchanged, and the same transaction records a pending repair ({@link
+     * PendingRepair}).
      */
     enum HintDropped implements Change {
         DROPPED

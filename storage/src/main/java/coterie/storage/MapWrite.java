@@ -1,21 +1,25 @@
 package coterie.storage;
 
+import coterie.storage.map.CounterFolding;
+import coterie.storage.map.EntrySearch;
+import coterie.storage.map.IdBlock;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Dot;
+import coterie.storage.version.EntryCounts;
+import coterie.storage.version.MapPatch;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
-import coterie.storage.version.Value;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param writtenAtMillis the coordinator's clock
  * @param replicaCount the request's N
  * @param clusterMillis the cluster time, which an update with a request id requires
+ * @param mayUseIdBlocks whether every member can read an {@link IdBlock}
  */
 public record MapWrite(
         MapUpdate update,
@@ -37,11 +42,35 @@ public record MapWrite(
         @Nullable CausalContext context,
         long writtenAtMillis,
         int replicaCount,
-        long clusterMillis)
+        long clusterMillis,
+        boolean mayUseIdBlocks)
         implements Update {
+
+    /**
+     * With fewer entries for ids, each id gets its own, which a concurrent update never revives.
+     */
+    static final int MAX_SINGLE_IDS = 256;
+
+    /** An older block is final, long before it can be listed for folding. */
+    private static final long MAX_OPEN_BLOCK_MILLIS = CounterFolding.RETRY_WINDOW_MILLIS / 2;
+
+    /** The estimated size of an encoded removal. */
+    private static final long REMOVAL_BYTES = 16;
 
     /** An entry that has no dot yet. */
     private record Draft(MapEntry entry, long timestampMillis) {}
+
+    /** An increment with a request id. */
+    private static final class IdIncrement {
+        final IdBlock.IdHash id;
+        @Nullable IdBlock openBlock;
+        long openBlockMillis = Long.MIN_VALUE;
+        boolean counterExists;
+
+        IdIncrement(MapEntry entry) {
+            id = IdBlock.IdHash.of(entry.text());
+        }
+    }
 
     @Override
     public Change apply(RecordLookup current, DotSource dotSource) {
@@ -61,46 +90,155 @@ public record MapWrite(
         int maxReplicaCount =
                 record == null ? replicaCount : Math.max(replicaCount, record.replicaCount());
 
-        Map<MapEntry.Identity, Draft> drafts = drafts();
-        Predicate<MapEntry> isRemovalTarget = removalFilter();
-        List<Sibling> retained = new ArrayList<>(existing.values().size() + drafts.size());
-        for (Sibling sibling : existing.values()) {
-            MapEntry entry = MapEntry.of(sibling);
-            if (entry == null) {
-                if (!sibling.isTombstone()) {
-                    return Change.WrongType.WRONG_TYPE;
+        StoredRecord base = new StoredRecord(existing, maxReplicaCount, actor, current.verified());
+        return new Edit(base, activeActor).apply(current, dotSource);
+    }
+
+    /** One application of the update. */
+    private final class Edit {
+        private final StoredRecord base;
+        private final Siblings existing;
+        private final @Nullable Actor activeActor;
+        private final boolean usesBlocks;
+        private final Map<MapEntry.Identity, Draft> drafts = drafts();
+        private final Map<String, IdIncrement> idIncrements = new HashMap<>();
+        private final Set<MapEntry.Identity> removed = new HashSet<>();
+        private final Set<String> cleared = new HashSet<>();
+        private final List<Sibling> superseded = new ArrayList<>();
+
+        Edit(StoredRecord base, @Nullable Actor activeActor) {
+            this.base = base;
+            this.existing = base.siblings();
+            this.activeActor = activeActor;
+            update.removedFields().forEach(cleared::add);
+            update.removed().forEach(entry -> removed.add(entry.identity()));
+            for (MapEntry entry : update.added()) {
+                if (entry.hasRequestId()) {
+                    idIncrements.put(entry.field(), new IdIncrement(entry));
                 }
-            } else if (entry.hasRequestId() && drafts.containsKey(entry.identity())) {
-                // An earlier attempt was applied, but may not have reached W replicas.
-                return new Change.Store(
-                        new StoredRecord(existing, maxReplicaCount, actor, current.verified()),
-                        existing.context());
-            } else if (!(isRemovalTarget.test(entry) && wasObserved(sibling))
-                    && !trySupersede(sibling, entry, activeActor, drafts)) {
-                retained.add(sibling);
             }
+            this.usesBlocks =
+                    mayUseIdBlocks
+                            && !idIncrements.isEmpty()
+                            && EntryCounts.of(existing.values()).idEntries() >= MAX_SINGLE_IDS;
         }
 
-        List<Value> values = new ArrayList<>(drafts.size());
-        drafts.values().forEach(draft -> values.add(draft.entry().toContent()));
-        Change.WriteRejection rejection = checkLimits(existing, retained, values);
-        if (rejection != null) {
-            return rejection;
+        Change apply(RecordLookup current, DotSource dotSource) {
+            for (Sibling sibling : EntrySearch.affectedBy(update, existing)) {
+                MapEntry entry = MapEntry.of(sibling);
+                IdBlock block = entry == null ? IdBlock.of(sibling) : null;
+                if (entry == null && block == null && !sibling.isTombstone()) {
+                    return Change.WrongType.WRONG_TYPE;
+                }
+                if ((entry != null && isRetryOf(entry)) || (block != null && isRetryOf(block))) {
+                    // An earlier attempt was applied, but may not have reached W replicas.
+                    return new Change.Store(
+                            base, existing.context(), MapPatch.between(existing, existing));
+                }
+                if (sibling.isTombstone()
+                        || (entry != null && supersedes(sibling, entry))
+                        || (block != null && supersedes(sibling, block))) {
+                    superseded.add(sibling);
+                }
+            }
+            return store(current, dotSource);
         }
-        Dot dot = CoordinatedWrite.freshDot(current, dotSource);
-        if (drafts.isEmpty()) {
-            // Without a dot, replicas would have equal contexts but different entries.
-            retained.add(new Sibling(dot, writtenAtMillis, Tombstone.TOMBSTONE));
+
+        private boolean isRetryOf(MapEntry entry) {
+            return entry.hasRequestId() && drafts.containsKey(entry.identity());
         }
-        int index = 0;
-        for (Draft draft : drafts.values()) {
-            dot = index == 0 ? dot : new Dot(dot.actor(), dotSource.nextCounter());
-            retained.add(new Sibling(dot, draft.timestampMillis(), values.get(index++)));
+
+        private boolean isRetryOf(IdBlock block) {
+            IdIncrement increment = idIncrements.get(block.field());
+            return increment != null && block.contains(increment.id);
         }
-        Siblings updated = Siblings.of(existing.context().withAllUpTo(dot), retained);
-        return new Change.Store(
-                new StoredRecord(updated, maxReplicaCount, dot.actor(), current.verified()),
-                existing.context());
+
+        private boolean supersedes(Sibling sibling, MapEntry entry) {
+            boolean isRemoved =
+                    cleared.contains(entry.field()) || removed.contains(entry.identity());
+            return (isRemoved && wasObserved(sibling))
+                    || trySupersede(sibling, entry, activeActor, drafts);
+        }
+
+        private boolean supersedes(Sibling sibling, IdBlock block) {
+            if (cleared.contains(block.field()) && wasObserved(sibling)) {
+                return true;
+            }
+            IdIncrement increment = idIncrements.get(block.field());
+            if (increment == null) {
+                return false;
+            }
+            increment.counterExists = true;
+            if (!usesBlocks
+                    || increment.openBlock != null
+                    || block.isFull()
+                    || !sibling.dot().actor().equals(activeActor)
+                    || Math.abs(clusterMillis - sibling.writtenAtMillis())
+                            > MAX_OPEN_BLOCK_MILLIS) {
+                return false;
+            }
+            increment.openBlock = block;
+            increment.openBlockMillis = sibling.writtenAtMillis();
+            return true;
+        }
+
+        private Change store(RecordLookup current, DotSource dotSource) {
+            Dot dot = CoordinatedWrite.freshDot(current, dotSource);
+            List<Sibling> added = new ArrayList<>(drafts.size());
+            for (Draft draft : drafts.values()) {
+                dot = added.isEmpty() ? dot : new Dot(dot.actor(), dotSource.nextCounter());
+                added.add(toSibling(draft, dot));
+            }
+            if (added.isEmpty()) {
+                // Without a dot, replicas would have equal contexts but different entries.
+                added.add(new Sibling(dot, writtenAtMillis, Tombstone.TOMBSTONE));
+            }
+            MapPatch patch =
+                    new MapPatch(
+                            existing.context(),
+                            Siblings.dotsOf(superseded),
+                            Siblings.of(existing.context().withAllUpTo(dot), added));
+            Siblings updated = patch.applyTo(existing);
+            boolean mayAddCounter = false;
+            for (IdIncrement increment : idIncrements.values()) {
+                mayAddCounter |= !increment.counterExists;
+            }
+            Change.WriteRejection rejection =
+                    MapLimits.check(existing, updated, update.maxBytes(), mayAddCounter);
+            if (rejection != null) {
+                return rejection;
+            }
+            return new Change.Store(
+                    new StoredRecord(updated, base.replicaCount(), dot.actor(), base.verified()),
+                    existing.context(),
+                    existing.isLargeMap() && updated.isLargeMap() && !removesFoldedTotal()
+                            ? patch
+                            : null);
+        }
+
+        /**
+         * A replica that has missed the fold holds parts of the total that a patch would not name.
+         */
+        private boolean removesFoldedTotal() {
+            return superseded.stream().anyMatch(sibling -> sibling.value().revision() > 0);
+        }
+
+        private Sibling toSibling(Draft draft, Dot dot) {
+            MapEntry entry = draft.entry();
+            IdIncrement increment =
+                    usesBlocks && entry.hasRequestId() ? idIncrements.get(entry.field()) : null;
+            if (increment == null) {
+                return new Sibling(dot, draft.timestampMillis(), entry.toContent());
+            }
+            IdBlock block =
+                    increment.openBlock == null
+                            ? IdBlock.empty(entry.field())
+                            : increment.openBlock;
+            return new Sibling(
+                    dot,
+                    Math.max(draft.timestampMillis(), increment.openBlockMillis),
+                    block.plus(increment.id, entry.total().longValueExact()).toContent());
+        }
     }
 
     private Map<MapEntry.Identity, Draft> drafts() {
@@ -111,15 +249,6 @@ public record MapWrite(
                     new Draft(entry, entry.hasRequestId() ? clusterMillis : writtenAtMillis));
         }
         return drafts;
-    }
-
-    private Predicate<MapEntry> removalFilter() {
-        if (!update.hasRemovals()) {
-            return _ -> false;
-        }
-        Set<MapEntry> removed = new HashSet<>(update.removed());
-        Set<String> cleared = new HashSet<>(update.removedFields());
-        return entry -> cleared.contains(entry.field()) || removed.contains(entry);
     }
 
     /**
@@ -168,32 +297,11 @@ public record MapWrite(
         return true;
     }
 
-    /** Merges can exceed the limits, so only growth is rejected. */
-    private Change.@Nullable WriteRejection checkLimits(
-            Siblings existing, List<Sibling> retained, List<Value> added) {
-        int count = retained.size() + added.size();
-        if (count > MapUpdate.MAX_ENTRIES
-                && count
-                        > existing.values().stream()
-                                .filter(sibling -> !sibling.isTombstone())
-                                .count()) {
-            return new Change.TooManySiblings(MapUpdate.MAX_ENTRIES);
-        }
-        long bytes = 0;
-        for (Sibling sibling : retained) {
-            bytes += sibling.value().sizeBytes();
-        }
-        for (Value value : added) {
-            bytes += value.sizeBytes();
-        }
-        return bytes > update.maxBytes() && bytes > existing.sizeBytes()
-                ? new Change.SiblingsTooLarge(update.maxBytes())
-                : null;
-    }
-
     @Override
     public long sizeBytes() {
-        long bytes = readSiblings.heapBytes();
+        long bytes =
+                readSiblings.heapBytes()
+                        + REMOVAL_BYTES * (update.removed().size() + update.removedFields().size());
         for (MapEntry entry : update.added()) {
             bytes += entry.field().length() + entry.text().length();
         }

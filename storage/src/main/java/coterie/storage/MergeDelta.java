@@ -1,13 +1,13 @@
 package coterie.storage;
 
+import coterie.storage.version.PartialSiblings;
 import coterie.storage.version.Siblings;
-import coterie.storage.version.SiblingsDelta;
 
 /**
  * A {@link Merge} of a record that omits the values that the receiver should already have. The
  * result is {@link Change.VersionMismatch} if this replica lacks one of them.
  */
-public record MergeDelta(SiblingsDelta delta, int replicaCount) implements Update {
+public record MergeDelta(PartialSiblings delta, int replicaCount) implements Update {
 
     @Override
     public Change apply(RecordLookup current, DotSource dotSource) {
@@ -20,7 +20,7 @@ public record MergeDelta(SiblingsDelta delta, int replicaCount) implements Updat
 
     @Override
     public long sizeBytes() {
-        return delta.partialSiblings().heapBytes();
+        return delta.heapBytes();
     }
 
     @Override

@@ -3,6 +3,7 @@ package coterie.storage;
 import coterie.ring.Key;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.Content;
+import coterie.storage.version.PackedEntries;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import java.util.zip.CRC32C;
@@ -30,11 +31,15 @@ public record ReplicatedRecord(Siblings siblings, int replicaCount) {
     public VersionDigest digest(Key key) {
         CRC32C valueChecksum = new CRC32C();
         long metadataHash = 0;
-        for (Sibling sibling : siblings.values()) {
-            metadataHash = 31 * metadataHash + sibling.writtenAtMillis();
-            if (sibling.value() instanceof Content content) {
-                valueChecksum.update(content.bytes());
-                metadataHash = 31 * metadataHash + content.contentType().hashCode();
+        if (siblings.values() instanceof PackedEntries packed) {
+            metadataHash = packed.checksumValues(valueChecksum);
+        } else {
+            for (Sibling sibling : siblings.values()) {
+                metadataHash = 31 * metadataHash + sibling.writtenAtMillis();
+                if (sibling.value() instanceof Content content) {
+                    valueChecksum.update(content.bytes());
+                    metadataHash = 31 * metadataHash + content.contentType().hashCode();
+                }
             }
         }
         return VersionDigest.of(key, siblings, replicaCount)

@@ -12,6 +12,18 @@ package coterie.storage;
  */
 public record StoreHint(ReplicatedRecord record, boolean isQuorumHint) implements Update {
 
+    private static final long MAX_MAP_HEAP_BYTES = 16 << 10;
+
+    /**
+     * Whether a pending repair replaces this hint. A large map would otherwise be rewritten with
+     * each update, although the coordinator's own record has all of it.
+     */
+    public boolean isLeftToRepair() {
+        return !isQuorumHint
+                && record.siblings().isLargeMap()
+                && record.siblings().heapBytes() > MAX_MAP_HEAP_BYTES;
+    }
+
     @Override
     public Change apply(RecordLookup current, DotSource dotSource) {
         return new Merge(record, false).apply(current, dotSource);

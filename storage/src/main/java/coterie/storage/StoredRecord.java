@@ -32,4 +32,8 @@ public record StoredRecord(
     public ReplicatedRecord toReplicated() {
         return new ReplicatedRecord(siblings, replicaCount);
     }
+
+    public StoredRecord withSiblings(Siblings newSiblings) {
+        return new StoredRecord(newSiblings, replicaCount, actor, verified);
+    }
 }

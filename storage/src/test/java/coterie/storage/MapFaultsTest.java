@@ -115,7 +115,9 @@ class MapFaultsTest {
             for (int i = 0; i < consulted.size(); i++) {
                 foldable.retainAll(
                         CounterFolding.unchangedCandidates(
-                                consulted.get(i).siblings(), candidatesByReplica.get(i)));
+                                consulted.get(i).siblings(),
+                                candidatesByReplica.get(i),
+                                CausalContext.EMPTY));
             }
             return foldable;
         }
@@ -224,7 +226,8 @@ class MapFaultsTest {
                             null,
                             0,
                             3,
-                            AFTER_RETRY_WINDOW_MILLIS - 1));
+                            AFTER_RETRY_WINDOW_MILLIS - 1,
+                            true));
             mergeAll(a, b, c);
             fold(AFTER_RETRY_WINDOW_MILLIS);
             if (fault == Fault.FOLDS_PART_OF_REQUEST_ID) {

@@ -1,5 +1,6 @@
 package coterie.storage;
 
+import coterie.storage.map.CounterFolding;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapView;
@@ -18,6 +19,8 @@ final class MapReplica implements DotSource {
 
     RecordLookup current = RecordLookup.Missing.MISSING;
     long wallMillis = NOW_MILLIS;
+    long clusterMillis = NOW_MILLIS;
+    boolean mayUseIdBlocks = true;
     private long incarnation;
     private long counter;
 
@@ -69,7 +72,15 @@ final class MapReplica implements DotSource {
     }
 
     Change update(MapUpdate update, Siblings readSiblings, @Nullable CausalContext context) {
-        return apply(new MapWrite(update, readSiblings, context, wallMillis, 3, NOW_MILLIS));
+        return apply(
+                new MapWrite(
+                        update,
+                        readSiblings,
+                        context,
+                        wallMillis,
+                        3,
+                        clusterMillis,
+                        mayUseIdBlocks));
     }
 
     /** Applies an update whose removals are based on this replica's current state. */
@@ -85,6 +96,10 @@ final class MapReplica implements DotSource {
         return apply(
                 new CoordinatedWrite(
                         context, value, wallMillis, 3, new SiblingLimits(100, 1 << 20)));
+    }
+
+    void foldAll() {
+        apply(new FoldCounters(CounterFolding.listCandidates(siblings(), null, Long.MAX_VALUE), 0));
     }
 
     void merge(Siblings peerSiblings) {

@@ -75,6 +75,7 @@ final class LatencyInjector implements TransportInterceptor {
         return switch (message) {
             case WriteRequest.Replicate _,
                     WriteRequest.ReplicateDelta _,
+                    WriteRequest.ReplicatePatch _,
                     WriteRequest.ForwardWrite _ ->
                     writeDelays;
             case PeerRequest.Read _,

@@ -58,6 +58,7 @@ final class CountingTransport {
                     PeerReply.ReadReply _,
                     WriteRequest.Replicate _,
                     WriteRequest.ReplicateDelta _,
+                    WriteRequest.ReplicatePatch _,
                     PeerReply.Stored _ ->
                     RepairMessageKind.OBJECTS;
             default ->

@@ -4,8 +4,10 @@ import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
+import coterie.replication.api.KeyWrite;
 import coterie.ring.Key;
 import coterie.storage.Change;
+import coterie.storage.map.MapUpdate;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -16,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Maps a node's {@link Failure}s to the problem documents that clients receive. */
 final class FailureMapper {
+
+    private static final String ID_ADVICE =
+            "ids are removed after about half an hour if all members are up, and do not block updates without one";
 
     private FailureMapper() {}
 
@@ -188,6 +193,25 @@ final class FailureMapper {
                             "Coterie-Context covers writes that the coordinating replica never"
                                     + " made: read the key again to get a context from this cluster");
         };
+    }
+
+    static Problem problem(Key key, Change.WriteRejection rejected, KeyWrite action) {
+        Problem problem = problem(key, rejected, action instanceof KeyWrite.UpdateMap);
+        if (!(action instanceof KeyWrite.UpdateMap(MapUpdate update)) || !update.hasRequestId()) {
+            return problem;
+        }
+        if (rejected instanceof Change.SiblingsTooLarge(long limit) && limit != update.maxBytes()) {
+            return Problem.of(
+                            ProblemCode.TOO_MANY_SIBLINGS,
+                            "the map '%s' would have more than %s bytes of request ids"
+                                    .formatted(key, limit))
+                    .with("limit", limit)
+                    .withAdvice(ID_ADVICE);
+        }
+        return rejected instanceof Change.TooManySiblings
+                ? problem.withAdvice("request ids have the same limit separately")
+                        .withAdvice(ID_ADVICE)
+                : problem;
     }
 
     private static Problem mapTooLarge(Key key, long limit, String unit) {

@@ -227,10 +227,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                                     .expiringAt(value.expiresAtMillis())
                             : KeyResult.written(key, null);
             case WriteOutcome.Rejected rejected ->
-                    KeyResult.failed(
-                            key,
-                            FailureMapper.problem(
-                                    key, rejected.reason(), action instanceof KeyWrite.UpdateMap));
+                    KeyResult.failed(key, FailureMapper.problem(key, rejected.reason(), action));
             case Failure failure -> {
                 meter.recordWriteFailure(failure);
                 yield KeyResult.failed(key, problem(key, options, failure, true));

@@ -9,11 +9,14 @@ import coterie.http.edge.Json;
 import coterie.http.edge.RequestRejectedException;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
+import coterie.storage.map.MapUpdateCodec;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -26,9 +29,9 @@ final class MapUpdateBody {
 
     private final JsonParser parser;
     private final String requestId;
-    private final Set<MapEntry> added = new LinkedHashSet<>();
-    private final Set<MapEntry> removed = new LinkedHashSet<>();
-    private final Set<String> cleared = new LinkedHashSet<>();
+    private final Map<MapEntry.Identity, MapEntry> added = new LinkedHashMap<>();
+    private final List<MapEntry> removed = new ArrayList<>();
+    private final List<String> cleared = new ArrayList<>();
 
     /** Reads the value of the named field, at the parser's position. */
     private interface FieldReader {
@@ -65,11 +68,12 @@ final class MapUpdateBody {
                 throw RequestRejectedException.badRequest(
                         "the update is empty, but must change something with one of " + OPERATIONS);
             }
-            return new MapUpdate(
-                    List.copyOf(body.added),
-                    List.copyOf(body.removed),
-                    List.copyOf(body.cleared),
-                    maxBytes);
+            return MapUpdateCodec.withEncodedRemovals(
+                    new MapUpdate(
+                            List.copyOf(body.added.values()),
+                            body.removed,
+                            body.cleared,
+                            maxBytes));
         } catch (IOException e) {
             throw Json.notJson(e);
         }
@@ -81,14 +85,12 @@ final class MapUpdateBody {
             case "increment" ->
                     readFields(
                             location,
-                            field -> added.add(MapEntry.counter(field, requestId, amount(field))));
-            case "add" -> readFields(location, field -> readElements(field, added));
-            case "remove" -> readFields(location, field -> readElements(field, removed));
+                            field -> add(MapEntry.counter(field, requestId, amount(field))));
+            case "add" -> readFields(location, field -> readElements(field, this::add));
+            case "remove" -> readFields(location, field -> readElements(field, removed::add));
             case "assign" ->
-                    readFields(
-                            location, field -> added.add(MapEntry.register(field, compactValue())));
-            case "enable" ->
-                    readStrings(location, name -> added.add(MapEntry.flag(validateName(name))));
+                    readFields(location, field -> add(MapEntry.register(field, compactValue())));
+            case "enable" -> readStrings(location, name -> add(MapEntry.flag(validateName(name))));
             case "disable" ->
                     readStrings(location, name -> removed.add(MapEntry.flag(validateName(name))));
             case "clear" -> readStrings(location, name -> cleared.add(validateName(name)));
@@ -99,6 +101,10 @@ final class MapUpdateBody {
                                     + ", but may have only "
                                     + OPERATIONS);
         }
+    }
+
+    private void add(MapEntry entry) {
+        added.put(entry.identity(), entry);
     }
 
     private void readFields(String location, FieldReader reader) throws IOException {
@@ -119,11 +125,11 @@ final class MapUpdateBody {
         }
     }
 
-    private void readElements(String field, Set<MapEntry> target) throws IOException {
+    private void readElements(String field, Consumer<MapEntry> target) throws IOException {
         readStrings(
                 "the set " + KeyEntry.quote(field),
                 element ->
-                        target.add(
+                        target.accept(
                                 MapEntry.element(
                                         field,
                                         validate(
@@ -135,8 +141,9 @@ final class MapUpdateBody {
 
     private void readStrings(String location, Consumer<String> reader) throws IOException {
         require(JsonToken.START_ARRAY, location, "an array of strings");
+        String elementLocation = "an element of " + location;
         while (parser.nextToken() != JsonToken.END_ARRAY) {
-            require(JsonToken.VALUE_STRING, "an element of " + location, "a string");
+            require(JsonToken.VALUE_STRING, elementLocation, "a string");
             reader.accept(parser.getText());
         }
     }

@@ -26,6 +26,8 @@ import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.EntryCounts;
+import coterie.storage.version.MapPatch;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
@@ -48,6 +50,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class WriteOperation extends ReplicationOperation<WriteOutcome> implements UpdateListener {
 
+    /** About 10,000 request ids. See {@link #sparesFallbacks}. */
+    private static final long MAX_ID_BYTES_FOR_SPARE_COPIES = 128 << 10;
+
     private final Coordinator coordinator;
     private final PutRequest request;
     private final Target self;
@@ -58,6 +63,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     private CausalContext responseContext = CausalContext.EMPTY;
     private @Nullable StoredRecord record;
     private @Nullable SiblingsDelta delta;
+    private @Nullable MapPatch patch;
     private @Nullable Long latestMillis;
     private boolean isLastWriteWins;
     private boolean hasResponded;
@@ -107,7 +113,8 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                         // request id early.
                         update.hasRequestId()
                                 ? shard().clusterClock().upperBoundMillis()
-                                : shard().clusterClock().millis()));
+                                : shard().clusterClock().millis(),
+                        shard().rings().metadata().supports(ClusterVersion.V0_4)));
     }
 
     private void prepare() {
@@ -269,9 +276,16 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                         ? CausalContext.EMPTY
                         : store.clientContext();
         record = store.record();
-        reserveMemory(record.siblings().heapBytes());
-        shard().budget().recordCoordinatedWrite(record.siblings().sizeBytes());
-        if (shard().rings().metadata().supports(ClusterVersion.V0_3)) {
+        patch = shard().rings().metadata().supports(ClusterVersion.V0_4) ? store.patch() : null;
+        Siblings sent = patch == null ? record.siblings() : patch.added();
+        reserveMemory(sent.heapBytes());
+        shard().budget().recordCoordinatedWrite(sent.sizeBytes());
+        if (patch != null) {
+            reserveSharedMemory(key(), record.siblings().heapBytes());
+            if (sparesFallbacks()) {
+                round = WritePlan.ofPrimaries(shard(), key(), quorum, self);
+            }
+        } else if (shard().rings().metadata().supports(ClusterVersion.V0_3)) {
             delta =
                     SiblingsDelta.of(
                             record.siblings(),
@@ -309,7 +323,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         StoredRecord mergedRecord = record;
         if (mergedRecord != null && !hasEnded()) {
             round = round.withState(target, ReplicaState.PENDING);
-            if (delta != null && target.isPrimary() && !target.node().equals(shard().self())) {
+            boolean isOtherPrimary = target.isPrimary() && !target.node().equals(shard().self());
+            if (patch != null && isOtherPrimary) {
+                replicate(target, mergedRecord.toReplicated(), patch);
+            } else if (delta != null && isOtherPrimary) {
                 replicate(target, mergedRecord.toReplicated(), delta);
             } else {
                 replicate(target, mergedRecord.toReplicated());
@@ -329,6 +346,17 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                 }
             }
         }
+    }
+
+    /**
+     * Whether a fallback is used only if W requires it. It would need the whole map with each
+     * update, and the request ids of a busy counter take megabytes.
+     */
+    private boolean sparesFallbacks() {
+        return patch != null
+                && record != null
+                && EntryCounts.of(record.siblings().values()).idBytes()
+                        > MAX_ID_BYTES_FOR_SPARE_COPIES;
     }
 
     /** Sends the write to the next fallback for the primary. Returns false if there is none. */
@@ -406,7 +434,9 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         NodeId primary = round.targetOf(node).intendedPrimary();
         round = round.withState(node, state);
         if (round.primariesNeedingFallback().contains(primary)
-                && (hasResponded || !tryFallback(primary))) {
+                && (hasResponded
+                        || (sparesFallbacks() && round.progress() != QuorumProgress.IMPOSSIBLE)
+                        || !tryFallback(primary))) {
             storeHint(primary);
         }
         checkQuorum();

@@ -39,6 +39,17 @@ final class WritePlan {
         return plan;
     }
 
+    /** Returns a round in which all primaries are pending, whether they are reachable or not. */
+    static Round ofPrimaries(ShardContext shard, Key key, QuorumSpec quorum, Target self) {
+        Round plan =
+                Round.of(shard.rings().writePreferenceLists(key, quorum.maxReplicaCount()), quorum)
+                        .withState(self, ReplicaState.PENDING);
+        for (NodeId primary : plan.primaries()) {
+            plan = plan.withState(Target.primary(primary), ReplicaState.PENDING);
+        }
+        return plan;
+    }
+
     static boolean isAvailable(ShardContext shard, NodeId node) {
         return node.equals(shard.self()) || shard.isResponsive(node);
     }

@@ -9,6 +9,7 @@ import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RepairReply;
 import coterie.replication.transport.message.RepairRequest;
 import coterie.replication.transport.message.RepairRequest.Phase;
+import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -16,9 +17,11 @@ import coterie.ring.PartitionId;
 import coterie.storage.Change;
 import coterie.storage.FoldCounters;
 import coterie.storage.FoldScan;
+import coterie.storage.StoredRecord;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.map.CounterSubtotalVersion;
+import coterie.storage.version.PackedEntries;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
@@ -129,7 +132,7 @@ final class CounterCompactor {
 
     /**
      * Collects one map's final totals from the other replicas, locally folds those that all
-     * replicas reported, and then tells the replicas to list their totals again. The folded map
+     * replicas reported, and then tells the replicas to list their totals again. A small folded map
      * spreads with the next write or repair.
      */
     private final class FoldProposal extends Operation<Void> implements UpdateListener {
@@ -187,10 +190,32 @@ final class CounterCompactor {
 
         @Override
         public void onCompleted(UpdateOutcome outcome) {
-            if (outcome instanceof UpdateOutcome.Durable(Change.Store _)) {
+            if (outcome instanceof UpdateOutcome.Durable(Change.Store store)) {
                 shard.recordEvent(Event.COUNTER_TOTALS_FOLDED);
+                if (store.record().siblings().isLargeMap()
+                        || commonTotals.size() >= PackedEntries.MIN_ENTRIES) {
+                    replicate(store.record());
+                }
             }
             sendToPeers(Phase.DROP, () -> finish(null));
+        }
+
+        /** The patches that replicate a large map's updates do not carry a fold. */
+        private void replicate(StoredRecord folded) {
+            for (NodeId peer : peers) {
+                call(
+                        peer,
+                        id ->
+                                new WriteRequest.Replicate(
+                                        id,
+                                        shard.epoch(),
+                                        key,
+                                        folded.toReplicated(),
+                                        null,
+                                        remainingMillis()),
+                        _ -> {},
+                        _ -> {});
+            }
         }
 
         @Override

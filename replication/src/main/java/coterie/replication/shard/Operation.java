@@ -36,6 +36,7 @@ public abstract class Operation<T> {
     private final List<Long> requestIds = new ArrayList<>(2);
     private final List<Environment.Timer> timers = new ArrayList<>(2);
     private long reservedBytes;
+    private @Nullable Key sharedMap;
     private int requestGeneration;
     private boolean ended;
     private boolean isRegistered;
@@ -103,6 +104,14 @@ public abstract class Operation<T> {
         if (!ended && bytes > reservedBytes && bytes >= RecordMemoryUsage.MIN_COUNTED_BYTES) {
             shard.recordMemory().add(bytes - reservedBytes);
             reservedBytes = bytes;
+        }
+    }
+
+    /** Reserves memory for a large map, whose entries the operations on its key share. */
+    protected final void reserveSharedMemory(Key key, long bytes) {
+        if (!ended && sharedMap == null) {
+            sharedMap = key;
+            shard.recordMemory().acquireShared(key, bytes);
         }
     }
 
@@ -234,6 +243,9 @@ public abstract class Operation<T> {
             }
             if (reservedBytes > 0) {
                 shard.recordMemory().add(-reservedBytes);
+            }
+            if (sharedMap != null) {
+                shard.recordMemory().releaseShared(sharedMap);
             }
             abandonRequests();
             for (int i = 0; i < timers.size(); i++) {

@@ -1,7 +1,11 @@
 package coterie.replication.shard;
 
+import coterie.ring.Key;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 
 /**
  * Counts the bytes of records that a node's operations hold in memory. A tiny request may hold
@@ -18,7 +22,13 @@ public final class RecordMemoryUsage {
 
     private final List<RecordMemoryUsage> allShards;
     private final long maxBytes;
+    private final Map<Key, SharedMap> sharedMaps = new HashMap<>();
     private volatile long shardBytes;
+
+    private static final class SharedMap {
+        int holders;
+        long bytes;
+    }
 
     private RecordMemoryUsage(List<RecordMemoryUsage> allShards, long maxBytes) {
         this.allShards = allShards;
@@ -38,6 +48,24 @@ public final class RecordMemoryUsage {
     void add(long deltaBytes) {
         long before = shardBytes;
         shardBytes = before + deltaBytes;
+    }
+
+    /** Counts the largest version of a map once, until all holders have released it. */
+    void acquireShared(Key key, long bytes) {
+        SharedMap map = sharedMaps.computeIfAbsent(key, _ -> new SharedMap());
+        map.holders++;
+        if (bytes > map.bytes) {
+            add(bytes - map.bytes);
+            map.bytes = bytes;
+        }
+    }
+
+    void releaseShared(Key key) {
+        SharedMap map = Objects.requireNonNull(sharedMaps.get(key));
+        if (--map.holders == 0) {
+            sharedMaps.remove(key);
+            add(-map.bytes);
+        }
     }
 
     /** The limit, divided among the shards. */

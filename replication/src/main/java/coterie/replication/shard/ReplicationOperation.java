@@ -3,6 +3,7 @@ package coterie.replication.shard;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -13,8 +14,10 @@ import coterie.storage.Slot;
 import coterie.storage.StoreHint;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
+import coterie.storage.version.MapPatch;
 import coterie.storage.version.SiblingsDelta;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,9 +73,9 @@ public abstract class ReplicationOperation<T> extends Operation<T>
      * delta.
      */
     protected final void replicate(Target to, ReplicatedRecord record, SiblingsDelta delta) {
-        tracer().recordRequest(to, "store");
-        call(
-                to.node(),
+        replicatePart(
+                to,
+                record,
                 id ->
                         new WriteRequest.ReplicateDelta(
                                 id,
@@ -80,7 +83,34 @@ public abstract class ReplicationOperation<T> extends Operation<T>
                                 key,
                                 delta,
                                 record.replicaCount(),
-                                remainingMillis()),
+                                remainingMillis()));
+    }
+
+    /**
+     * Sends a patch to another primary, and then the full record if the primary cannot apply it.
+     */
+    protected final void replicate(Target to, ReplicatedRecord record, MapPatch patch) {
+        replicatePart(
+                to,
+                record,
+                id ->
+                        new WriteRequest.ReplicatePatch(
+                                id,
+                                shard().epoch(),
+                                key,
+                                patch,
+                                record.replicaCount(),
+                                remainingMillis()));
+    }
+
+    private void replicatePart(
+            Target to,
+            ReplicatedRecord record,
+            LongFunction<PeerRequest<PeerReply.Stored>> request) {
+        tracer().recordRequest(to, "store");
+        call(
+                to.node(),
+                request,
                 reply -> onReply(to.node(), reply),
                 failure -> {
                     PeerReply.Refused rejection = failure.rejection();

@@ -3,6 +3,7 @@ package coterie.replication.transport;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
+import coterie.storage.map.MapUpdate;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
@@ -136,9 +137,11 @@ public record PeerSettings(
          * in the backlog.
          */
         public static Limits forMaxValueBytes(int valueBytes) {
+            // Each side of a network partition can fill a map with request ids.
             int maxFrameBytes =
                     Math.addExact(
-                            Math.multiplyExact(RECORD_SIZE_FACTOR, valueBytes), FRAME_MARGIN_BYTES);
+                            Math.multiplyExact(RECORD_SIZE_FACTOR, valueBytes),
+                            FRAME_MARGIN_BYTES + 2 * MapUpdate.maxIdBytes(valueBytes));
             return new Limits(
                     maxFrameBytes,
                     Math.max(MIN_BACKLOG_BYTES, Math.addExact(maxFrameBytes, maxFrameBytes)),

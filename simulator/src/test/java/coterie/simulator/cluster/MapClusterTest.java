@@ -11,6 +11,7 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.shard.Event;
+import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.RepairReply;
 import coterie.replication.transport.message.RepairRequest;
 import coterie.replication.transport.message.WriteRequest;
@@ -25,7 +26,9 @@ import coterie.storage.table.ShardTable;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import java.math.BigInteger;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -99,6 +102,128 @@ class MapClusterTest {
                 .containsOnly(cluster.storedSiblings(0));
         assertThat(counterValue(0)).isEqualTo(count);
         assertThat(cluster.storedSiblings(0).values()).hasSizeLessThanOrEqualTo(maxEntries);
+    }
+
+    private void addEntries(int count, IntFunction<MapEntry> entry) {
+        MapUpdate all =
+                new MapUpdate(
+                        IntStream.range(0, count).mapToObj(entry).toList(),
+                        List.of(),
+                        List.of(),
+                        1 << 20);
+        assertThat(update(0, all, 3, Quorum.Kind.STRICT)).isInstanceOf(WriteOutcome.Written.class);
+    }
+
+    private List<WriteRequest<?>> recordWrites() {
+        List<WriteRequest<?>> sent = new ArrayList<>();
+        cluster.interceptor.dropFilter =
+                (_, message) -> {
+                    if (message instanceof WriteRequest<?> write) {
+                        sent.add(write);
+                    }
+                    return false;
+                };
+        return sent;
+    }
+
+    private void dropWritesTo(int node) {
+        cluster.interceptor.dropFilter =
+                (to, message) ->
+                        to.equals(cluster.machines.get(node).id())
+                                && message instanceof WriteRequest<?>;
+    }
+
+    @Test
+    void messagesDoNotGrowWithTheMap() {
+        for (int size : new int[] {99, 999, 9_999}) {
+            addEntries(size, i -> MapEntry.element("s", "e" + i));
+            List<WriteRequest<?>> sent = recordWrites();
+            increment(1, "");
+
+            assertThat(sent)
+                    .hasSize(2)
+                    .allSatisfy(message -> {
+                        Output out = new Output();
+                        message.encode(out);
+                        assertThat(out.size()).isLessThan(150);
+                    });
+        }
+    }
+
+    @Test
+    void aReplicaThatMissedAPatchReceivesTheWholeMapAndCountsTowardsW() {
+        addEntries(1_000, i -> MapEntry.flag("f" + i));
+        dropWritesTo(2);
+        increment(0, "");
+        List<WriteRequest<?>> sent = recordWrites();
+
+        assertThat(update(1, adding(MapEntry.counter("n", "", 1)), 3, Quorum.Kind.STRICT))
+                .isInstanceOf(WriteOutcome.Written.class);
+
+        assertThat(sent).filteredOn(WriteRequest.Replicate.class::isInstance).hasSize(1);
+        assertConverged(2, 1_002);
+    }
+
+    @Test
+    void aPatchWaitsForTheOneThatItHasOvertaken() {
+        addEntries(100, i -> MapEntry.flag("f" + i));
+        List<Message> delayed = new ArrayList<>();
+        cluster.interceptor.dropFilter =
+                (to, message) ->
+                        to.equals(cluster.machines.get(2).id())
+                                && message instanceof WriteRequest<?>
+                                && delayed.add(message);
+        increment(0, "");
+        List<WriteRequest<?>> sent = recordWrites();
+        increment(1, "");
+
+        cluster.machines.get(0).process().send(cluster.machines.get(2).id(), delayed.getFirst());
+        cluster.advanceMillis(200);
+
+        assertThat(sent).hasOnlyElementsOfType(WriteRequest.ReplicatePatch.class);
+        assertConverged(2, 102);
+    }
+
+    @Test
+    void manyRequestIdsGoToAFallbackOnlyIfWNeedsItAndRepairReplacesTheirHints() {
+        addEntries(1_000, i -> MapEntry.counter("c" + i, "i".repeat(128), 1));
+        cluster.machines.get(2).crash();
+        cluster.advanceMillis(10_000);
+        List<WriteRequest<?>> sent = recordWrites();
+
+        increment(0, "one");
+        cluster.advanceMillis(6_000);
+        assertThat(sent).hasOnlyElementsOfType(WriteRequest.ReplicatePatch.class);
+        assertThat(cluster.rowCount(ShardTable.HINTS)).isZero();
+        cluster.machines.get(2).start();
+        cluster.advanceMillis(20_000);
+        assertConverged(1, 1_001);
+
+        cluster.machines.get(1).crash();
+        cluster.machines.get(2).crash();
+        cluster.advanceMillis(10_000);
+        increment(0, "two");
+        assertThat(cluster.rowCount(ShardTable.HINTS)).isOne();
+    }
+
+    @Test
+    @Tag("ci")
+    void blocksOfRequestIdsAreFoldedOnAllReplicasAtOnce() {
+        IntStream.range(0, 500).forEach(i -> increment(i % 4, "id" + i % 401));
+        restart(1);
+        for (int round = 0;
+                round < 1_000 && cluster.eventCount(Event.COUNTER_TOTALS_FOLDED) == 0;
+                round++) {
+            if (round % 20 == 0) {
+                cluster.simulation
+                        .processes()
+                        .forEach(process -> process.node().repair().startRound(_ -> {}));
+            }
+            cluster.advanceMillis(1_000);
+        }
+        cluster.advanceMillis(100);
+
+        assertConverged(401, 1);
     }
 
     @Test

@@ -107,6 +107,7 @@ final class TranscriptFormatter {
             case PeerReply.ForwardReply forwarded -> "ForwardReply " + of(forwarded.outcome());
             case PeerReply.Keys keys -> "Keys, " + keys.keys().size();
             case WriteRequest.ReplicateDelta _,
+                    WriteRequest.ReplicatePatch _,
                     FeedPeerRequest<?> _,
                     PeerReply.ChangePage _,
                     PeerReply.StampsReply _,

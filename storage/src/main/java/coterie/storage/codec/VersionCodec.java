@@ -8,6 +8,7 @@ import coterie.storage.version.CausalContext;
 import coterie.storage.version.CompressedBlock;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
+import coterie.storage.version.MapPatch;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
@@ -247,5 +248,28 @@ public final class VersionCodec {
     /** Reads which siblings of a delta are omitted. */
     public static BitSet decodeOmitted(Input in) throws MalformedException {
         return BitSet.valueOf(in.bytes(in.count(1)));
+    }
+
+    /** Writes a patch. */
+    public static void encode(Output out, MapPatch patch) {
+        List<Actor> actors = actorsOf(patch.baseContext());
+        encode(out, patch.baseContext(), actors);
+        encodeDots(out, patch.removed(), actors);
+        encode(out, patch.added());
+    }
+
+    /** Reads a patch. */
+    public static MapPatch decodePatch(Input in) throws MalformedException {
+        List<Actor> actors = decodeActors(in);
+        CausalContext baseContext = decodeContext(in, actors);
+        List<Dot> removed = decodeDots(in, actors);
+        for (int i = 0; i < removed.size(); i++) {
+            if (!baseContext.covers(removed.get(i))
+                    || (i > 0 && removed.get(i - 1).compareTo(removed.get(i)) >= 0)) {
+                throw new MalformedException(
+                        "a patch removes dots that are unknown or not in order");
+            }
+        }
+        return new MapPatch(baseContext, removed, decodeSiblings(in));
     }
 }

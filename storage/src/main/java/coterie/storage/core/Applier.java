@@ -354,7 +354,7 @@ final class Applier {
     private StagedChange stageChange(
             Key key, byte[] recordKey, RecordLookup current, Change change, ReadView snapshot) {
         return switch (change) {
-            case Change.Store(StoredRecord record, var _) ->
+            case Change.Store(StoredRecord record, var _, var _) ->
                     new StagedChange(change, () -> put(key, recordKey, record, current, snapshot));
             case Change.Remove _ when current instanceof RecordLookup.Found ->
                     new StagedChange(change, () -> remove(key, recordKey, current, snapshot));
@@ -385,15 +385,12 @@ final class Applier {
             @Nullable StoredRecord after,
             ReadView snapshot) {
         if (current instanceof RecordLookup.Corrupt
-                || mayNeedCounterFolding(current.siblings())
-                || (after != null && mayNeedCounterFolding(after.siblings()))) {
+                || CounterFolding.mayChangeDue(
+                        current.siblings(),
+                        after == null ? Siblings.NONE : after.siblings(),
+                        after == null ? 0 : after.replicaCount())) {
             sideTransaction(snapshot).updateFoldIndex(recordKey, after);
         }
-    }
-
-    private static boolean mayNeedCounterFolding(Siblings siblings) {
-        return siblings.values().size() > CounterFolding.MAX_UNFOLDED_TOTALS
-                && siblings.hasMapEntries();
     }
 
     private void moveExpiry(byte[] recordKey, long fromMillis, long toMillis) {

@@ -2,6 +2,7 @@ package coterie.storage.core;
 
 import coterie.ring.Partitioner;
 import coterie.storage.RecordLookup;
+import coterie.storage.StoredRecord;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.LogTail;
@@ -11,6 +12,7 @@ import coterie.storage.table.SideTableReader;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -138,7 +140,11 @@ final class CommitLogReplay {
         for (long entryNumber : tail.entryNumbers()) {
             try {
                 lastState =
-                        LogEntry.decode(tail.read(entryNumber), this::expandDelta, memtable::put);
+                        LogEntry.decode(
+                                tail.read(entryNumber),
+                                this::expandDelta,
+                                this::applyPatch,
+                                memtable::put);
             } catch (MalformedException e) {
                 logger.log(
                         System.Logger.Level.ERROR,
@@ -181,18 +187,31 @@ final class CommitLogReplay {
      * missing because part of the log is lost.
      */
     private @Nullable Siblings expandDelta(byte[] recordKey, SiblingsDelta delta) {
-        RecordLookup previous = memtable.record(recordKey);
-        if (previous == null) {
-            try (ReadView view = tables.writerView().open()) {
-                previous = view.record(recordKey);
-            }
-        }
-        Siblings expanded = delta.fillInOmittedValues(previous.siblings());
+        Siblings expanded = delta.fillInOmittedValues(previousSiblings(recordKey));
         boolean isComplete =
                 expanded != null
                         && expanded.values().size() == delta.partialSiblings().values().size();
         hasIncompleteDelta |= !isComplete;
         return isComplete ? expanded : null;
+    }
+
+    private void applyPatch(byte[] recordKey, ByteBuffer patch) throws MalformedException {
+        StoredRecord patched = RecordPatch.apply(patch, previousSiblings(recordKey));
+        if (patched == null) {
+            hasIncompleteDelta = true;
+        } else {
+            memtable.putRecord(recordKey, patched);
+        }
+    }
+
+    private Siblings previousSiblings(byte[] recordKey) {
+        RecordLookup buffered = memtable.record(recordKey);
+        if (buffered != null) {
+            return buffered.siblings();
+        }
+        try (ReadView view = tables.writerView().open()) {
+            return view.record(recordKey).siblings();
+        }
     }
 
     /**

@@ -179,6 +179,14 @@ public final class Engine implements StorageEngine {
         groupCommit.enableDeltaLogging();
     }
 
+    /**
+     * Makes later log entries hold only the changes to a large map, which 0.3.0 cannot replay.
+     * Thread-safe.
+     */
+    public void enablePatchLogging() {
+        groupCommit.enablePatchLogging();
+    }
+
     /** Returns the writer, which the {@link EngineRuntime} drives. */
     public Writer writer() {
         return writer;

@@ -31,6 +31,7 @@ final class GroupCommit {
     private volatile SideTableSummary sideTableSummary;
     private volatile @Nullable ChangeListener listener;
     private volatile boolean logsDeltas;
+    private volatile boolean logsPatches;
     private @Nullable PreparedEntry preparedEntry;
 
     GroupCommit(
@@ -84,12 +85,18 @@ final class GroupCommit {
                         log.beginEntry(),
                         group,
                         state,
-                        key -> logsDeltas && buffers.hasActiveRecord(key)));
+                        key -> logsDeltas && buffers.hasActiveRecord(key),
+                        logsPatches));
     }
 
     /** See {@link Engine#enableDeltaLogging}. */
     void enableDeltaLogging() {
         logsDeltas = true;
+    }
+
+    /** See {@link Engine#enablePatchLogging}. */
+    void enablePatchLogging() {
+        logsPatches = true;
     }
 
     /**

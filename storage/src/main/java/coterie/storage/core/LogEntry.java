@@ -7,6 +7,7 @@ import coterie.storage.binary.Output;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.table.ShardTable;
+import coterie.storage.version.MapPatch;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
 import java.nio.ByteBuffer;
@@ -22,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * u8   format, 1
  * u16  length of the state, followed by the state
  * for each row, until the end of the entry:
- *   u8   {@link ShardTable} number, or 128 for a delta (a record without its earlier values)
+ *   u8   {@link ShardTable} number, 128 for a delta (a record without its earlier values),
+ *        or 129 for a {@link RecordPatch}
  *   u16  length of the key, followed by the key
  *   u32  length of the value, followed by the value; all bits set if the row is removed
  * </pre>
@@ -32,6 +34,7 @@ public final class LogEntry {
     private static final int FORMAT = 1;
     private static final int REMOVED = -1;
     private static final int RECORD_DELTA = 128;
+    private static final int RECORD_PATCH = 129;
 
     /** The estimated encoded size of a sibling, excluding its value. */
     private static final int SIBLING_BYTES = 96;
@@ -49,9 +52,9 @@ public final class LogEntry {
         void visitRow(ShardTable table, byte[] key, @Nullable ByteBuffer value);
     }
 
-    /** Receives the encoded deltas of records. */
+    /** Receives the encoded deltas or patches of records. */
     @FunctionalInterface
-    interface DeltaVisitor {
+    public interface DeltaVisitor {
         void visitDelta(byte[] recordKey, ByteBuffer delta) throws MalformedException;
     }
 
@@ -70,12 +73,14 @@ public final class LogEntry {
      *
      * @param isPreviousRecordLogged whether every replay of this entry also replays the key's
      *     previous record, which allows a delta
+     * @param allowsPatches whether the directory format has patches
      */
     static ByteBuffer encode(
             Output out,
             WriteBatch group,
             ShardState state,
-            Predicate<byte[]> isPreviousRecordLogged) {
+            Predicate<byte[]> isPreviousRecordLogged,
+            boolean allowsPatches) {
         int start = out.size();
         out.u8(FORMAT);
         byte[] stateBytes = state.encode();
@@ -86,6 +91,14 @@ public final class LogEntry {
             StoredRecord record = entry.record();
             if (record == null) {
                 encodeRow(out, ShardTable.RECORDS, entry.recordKey(), null);
+            } else if (allowsPatches && record.siblings().isLargeMap()) {
+                encodeLargeMap(
+                        out,
+                        entry.recordKey(),
+                        record,
+                        isPreviousRecordLogged.test(entry.recordKey())
+                                ? MapPatch.between(entry.previous(), record.siblings())
+                                : null);
             } else {
                 SiblingsDelta delta = entry.delta();
                 encodeRecord(
@@ -110,13 +123,22 @@ public final class LogEntry {
             RecordCodec.encode(out, record);
         } else {
             VersionCodec.encodeOmitted(out, delta);
-            RecordCodec.encode(out, withSiblings(record, delta.partialSiblings()));
+            RecordCodec.encode(out, record.withSiblings(delta.partialSiblings()));
         }
         out.setU32(lengthOffset, out.size() - lengthOffset - Integer.BYTES);
     }
 
-    private static StoredRecord withSiblings(StoredRecord record, Siblings siblings) {
-        return new StoredRecord(siblings, record.replicaCount(), record.actor(), record.verified());
+    private static void encodeLargeMap(
+            Output out, byte[] key, StoredRecord record, @Nullable MapPatch patch) {
+        if (patch == null) {
+            encodeRecord(out, key, record, null);
+        } else {
+            Output row = new Output();
+            RecordPatch.encode(row, record, patch);
+            encodeKey(out, RECORD_PATCH, key);
+            out.u32(row.size());
+            out.bytes(row.toBytes());
+        }
     }
 
     private static void encodeRows(Output out, WriteBatch group, ShardTable table) {
@@ -145,11 +167,13 @@ public final class LogEntry {
      * @throws MalformedException if the entry is invalid; the visitor may already have received
      *     some rows
      */
-    public static ShardState decode(ByteBuffer entry, DeltaExpander expander, Visitor visitor)
+    public static ShardState decode(
+            ByteBuffer entry, DeltaExpander expander, DeltaVisitor patches, Visitor visitor)
             throws MalformedException {
         return decodeWithRawDeltas(
                 entry,
                 (key, delta) -> decodeDelta(key, new Input(delta), expander, visitor),
+                patches,
                 visitor);
     }
 
@@ -157,7 +181,8 @@ public final class LogEntry {
      * Like {@link #decode}, for a caller that already has the complete records and need not decode
      * deltas.
      */
-    static ShardState decodeWithRawDeltas(ByteBuffer entry, DeltaVisitor deltas, Visitor visitor)
+    static ShardState decodeWithRawDeltas(
+            ByteBuffer entry, DeltaVisitor deltas, DeltaVisitor patches, Visitor visitor)
             throws MalformedException {
         Input in = new Input(entry);
         int format = in.u8();
@@ -171,6 +196,8 @@ public final class LogEntry {
             int length = in.u32();
             if (table == RECORD_DELTA) {
                 deltas.visitDelta(key, in.slice(length));
+            } else if (table == RECORD_PATCH) {
+                patches.visitDelta(key, in.slice(length));
             } else {
                 visitor.visitRow(
                         ShardTable.fromLogNumber(table),
@@ -192,12 +219,12 @@ public final class LogEntry {
                 expander.expand(key, new SiblingsDelta(partialRecord.siblings(), omitted));
         if (fullSiblings != null) {
             visitor.visitRow(
-                    ShardTable.RECORDS, key, toRow(withSiblings(partialRecord, fullSiblings)));
+                    ShardTable.RECORDS, key, toRow(partialRecord.withSiblings(fullSiblings)));
         }
     }
 
     /** Encodes a complete record as the tables store it. */
-    static ByteBuffer toRow(StoredRecord record) {
+    public static ByteBuffer toRow(StoredRecord record) {
         Siblings siblings = record.siblings();
         Output row =
                 new Output(

@@ -66,9 +66,8 @@ final class Memtable implements Overlay {
         // memory.
         long maxOverwrittenBytes = overwrittenBytes + entry.remaining();
         try {
-            ShardState _ =
-                    LogEntry.decodeWithRawDeltas(
-                            entry, (key, _) -> putFullRecord(key, group), this::put);
+            LogEntry.DeltaVisitor fromGroup = (key, _) -> putRecord(key, recordIn(group, key));
+            ShardState _ = LogEntry.decodeWithRawDeltas(entry, fromGroup, fromGroup, this::put);
             overwrittenBytes = Math.min(overwrittenBytes, maxOverwrittenBytes);
         } catch (MalformedException e) {
             throw new IllegalStateException(e);
@@ -76,10 +75,13 @@ final class Memtable implements Overlay {
     }
 
     /** Takes a record from the group, because the log has only its delta. */
-    private void putFullRecord(byte[] key, WriteBatch group) {
-        StoredRecord record =
-                ((RecordLookup.Found) Objects.requireNonNull(group.record(key))).record();
-        if (record.siblings().heapBytes() < MIN_DECODED_BYTES) {
+    private static StoredRecord recordIn(WriteBatch group, byte[] key) {
+        return ((RecordLookup.Found) Objects.requireNonNull(group.record(key))).record();
+    }
+
+    /** Stores a record that is being updated repeatedly. */
+    void putRecord(byte[] key, StoredRecord record) {
+        if (record.siblings().heapBytes() < MIN_DECODED_BYTES && !record.siblings().isLargeMap()) {
             put(ShardTable.RECORDS, key, LogEntry.toRow(record));
             return;
         }

@@ -29,6 +29,7 @@ import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
+import coterie.storage.codec.VersionCodec;
 import coterie.storage.map.CounterFolding;
 import coterie.storage.map.CounterSubtotalVersion;
 import coterie.storage.table.ChangeIndexRows;
@@ -38,6 +39,7 @@ import coterie.storage.table.RowKeys;
 import coterie.storage.table.Rows;
 import coterie.storage.table.ShardTable;
 import coterie.storage.table.SideTableReader;
+import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -466,6 +468,10 @@ final class PageReader {
                     Input in = new Input(value);
                     long commit = in.u64();
                     List<CounterSubtotalVersion> indexedTotals = CounterSubtotalVersion.decode(in);
+                    CausalContext listedContext =
+                            in.remaining() == 0
+                                    ? CausalContext.EMPTY
+                                    : VersionCodec.decodeContext(in);
                     RecordLookup buffered = overlays.get(row);
                     RecordLookup current = buffered != null ? buffered : view.record(row);
                     FoldScan.Entry entry =
@@ -476,7 +482,9 @@ final class PageReader {
                                             record.replicaCount(),
                                             commit,
                                             CounterFolding.unchangedCandidates(
-                                                    record.siblings(), indexedTotals))
+                                                    record.siblings(),
+                                                    indexedTotals,
+                                                    listedContext))
                                     : null;
                     return new Decoded<>(
                             entry,

@@ -4,7 +4,9 @@ import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.RecordLookup;
+import coterie.storage.StoredRecord;
 import coterie.storage.binary.MalformedException;
+import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.codec.TreeCodec;
 import coterie.storage.core.SortedTables.Reader;
@@ -12,11 +14,14 @@ import coterie.storage.core.TreeCheckpoint.CommitMarker;
 import coterie.storage.core.WriteBatch.RecordSummary;
 import coterie.storage.log.LogTail;
 import coterie.storage.table.ShardTable;
+import coterie.storage.version.PackedEntries;
+import coterie.storage.version.Siblings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.AbstractMap.SimpleEntry;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -103,46 +108,97 @@ final class TreeRecovery {
     private ShardState applyLogEntries(
             TreeUpdater treeUpdater, long checkpointCommit, ShardState storedState, LogTail tail)
             throws IOException, MalformedException {
-        Map<Key, RecordSummary> latestByKey = new HashMap<>();
         ShardState lastState = storedState;
         try (ReadView view = tables.writerView().open()) {
+            LoggedRecords records = new LoggedRecords(treeUpdater, view);
             for (long number : tail.entryNumbers()) {
-                List<Map.Entry<byte[], @Nullable ByteBuffer>> records = new ArrayList<>();
-                lastState =
-                        LogEntry.decode(
-                                tail.read(number),
-                                (_, delta) ->
-                                        delta.partialSiblings(), // digests do not cover values
-                                (table, key, value) -> {
-                                    if (table == ShardTable.RECORDS) {
-                                        records.add(new SimpleEntry<>(key, value));
-                                    }
-                                });
-                for (Map.Entry<byte[], @Nullable ByteBuffer> record : records) {
-                    Key key = ReadView.keyOf(record.getKey());
-                    ByteBuffer row = record.getValue();
-                    RecordSummary after =
-                            RecordSummary.of(
-                                    key,
-                                    row == null
-                                            ? RecordLookup.Missing.MISSING
-                                            : new RecordLookup.Found(RecordCodec.decode(row)));
-                    RecordSummary before = latestByKey.put(key, after);
-                    if (number > checkpointCommit) {
-                        before =
-                                before == null
-                                        ? RecordSummary.of(key, view.record(record.getKey()))
-                                        : before;
-                        treeUpdater.replaceContribution(
-                                key,
-                                before.contribution(),
-                                before.isCorrupt(),
-                                after.contribution());
-                    }
+                if (number > checkpointCommit && !records.isAfterCheckpoint) {
+                    records.digestPatchedMaps();
+                    records.isAfterCheckpoint = true;
                 }
+                lastState = records.read(tail.read(number));
             }
+            records.digestPatchedMaps();
         }
         return lastState;
+    }
+
+    /**
+     * Follows the records through the log, and updates the trees once it is past the checkpoint.
+     */
+    private final class LoggedRecords {
+        private final TreeUpdater treeUpdater;
+        private final ReadView view;
+        private final Map<Key, RecordSummary> latestByKey = new HashMap<>();
+        private final Map<Key, Siblings> patchBases = new HashMap<>();
+
+        /** A digest costs more than a patch, so only a map's last version is digested. */
+        private final Map<Key, StoredRecord> patchedMaps = new LinkedHashMap<>();
+
+        private boolean isAfterCheckpoint;
+
+        LoggedRecords(TreeUpdater treeUpdater, ReadView view) {
+            this.treeUpdater = treeUpdater;
+            this.view = view;
+        }
+
+        ShardState read(ByteBuffer entry) throws MalformedException {
+            List<Map.Entry<byte[], @Nullable ByteBuffer>> rows = new ArrayList<>();
+            ShardState state =
+                    LogEntry.decode(
+                            entry,
+                            (_, delta) -> delta.partialSiblings(), // digests do not cover values
+                            this::applyPatch,
+                            (table, key, value) -> {
+                                if (table == ShardTable.RECORDS) {
+                                    rows.add(new SimpleEntry<>(key, value));
+                                }
+                            });
+            for (Map.Entry<byte[], @Nullable ByteBuffer> row : rows) {
+                Key key = ReadView.keyOf(row.getKey());
+                ByteBuffer value = row.getValue();
+                RecordLookup record =
+                        value == null
+                                ? RecordLookup.Missing.MISSING
+                                : new RecordLookup.Found(RecordCodec.decode(value));
+                patchedMaps.remove(key);
+                if (record.siblings().values().size() >= PackedEntries.MIN_ENTRIES) {
+                    patchBases.put(key, record.siblings());
+                }
+                digest(key, record);
+            }
+            return state;
+        }
+
+        private void applyPatch(byte[] recordKey, ByteBuffer patch) throws MalformedException {
+            Key key = ReadView.keyOf(recordKey);
+            StoredRecord patched =
+                    RecordPatch.apply(patch, patchBases.getOrDefault(key, Siblings.NONE));
+            if (patched == null) {
+                throw new MalformedException("a patch does not match the previous record");
+            }
+            patchBases.put(key, patched.siblings());
+            patchedMaps.put(key, patched);
+        }
+
+        void digestPatchedMaps() {
+            patchedMaps.forEach((key, record) -> digest(key, new RecordLookup.Found(record)));
+            patchedMaps.clear();
+        }
+
+        private void digest(Key key, RecordLookup record) {
+            RecordSummary after = RecordSummary.of(key, record);
+            RecordSummary before = latestByKey.put(key, after);
+            if (isAfterCheckpoint) {
+                if (before == null) {
+                    before =
+                            RecordSummary.of(
+                                    key, view.record(KeyCodec.recordKey(partitioner.of(key), key)));
+                }
+                treeUpdater.replaceContribution(
+                        key, before.contribution(), before.isCorrupt(), after.contribution());
+            }
+        }
     }
 
     /** Keeps the trees valid if the replay is cut short by another crash. */

@@ -12,6 +12,7 @@ import coterie.storage.table.RowChanges;
 import coterie.storage.table.ShardTable;
 import coterie.storage.version.Dot;
 import coterie.storage.version.Sibling;
+import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -60,7 +61,9 @@ final class WriteBatch implements Overlay {
      *
      * @param record the new record, or null if it is removed
      * @param before the record's state before this group
-     * @param previousDots the sorted dots of the values that the key had before this group
+     * @param previousDots the sorted dots of the values that the key had before this group, unless
+     *     {@code previous} has them
+     * @param previous the large map that the key had before this group, or {@link Siblings#NONE}
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Entry(
@@ -68,15 +71,18 @@ final class WriteBatch implements Overlay {
             byte[] recordKey,
             @Nullable StoredRecord record,
             RecordSummary before,
-            List<Dot> previousDots) {
+            List<Dot> previousDots,
+            Siblings previous) {
 
         /** The record without the values that it had before, or null if that saves little. */
         @Nullable SiblingsDelta delta() {
-            return record == null
-                    ? null
-                    : SiblingsDelta.of(
-                            record.siblings(),
-                            sibling -> Collections.binarySearch(previousDots, sibling.dot()) >= 0);
+            if (record == null || record.siblings().values().size() < 2) {
+                return null;
+            }
+            List<Dot> known = previous.isLargeMap() ? dotsOfValues(previous) : previousDots;
+            return SiblingsDelta.of(
+                    record.siblings(),
+                    sibling -> Collections.binarySearch(known, sibling.dot()) >= 0);
         }
 
         private long sizeBytes() {
@@ -111,15 +117,27 @@ final class WriteBatch implements Overlay {
         Entry previousEntry = records.get(recordKey);
         RecordSummary before =
                 previousEntry != null ? previousEntry.before() : RecordSummary.of(key, current);
-        Entry entry =
-                new Entry(
-                        key,
-                        recordKey,
-                        record,
-                        before,
-                        previousEntry != null
-                                ? previousEntry.previousDots()
-                                : dotsOfValues(current));
+        Siblings siblings = current.siblings();
+        Entry entry;
+        if (previousEntry != null) {
+            entry =
+                    new Entry(
+                            key,
+                            recordKey,
+                            record,
+                            before,
+                            previousEntry.previousDots(),
+                            previousEntry.previous());
+        } else if (siblings.isLargeMap()
+                && record != null
+                && 2 * record.siblings().heapBytes() >= siblings.heapBytes()) {
+            // The group's size accounts only for the new record, so a much larger one is not kept.
+            entry = new Entry(key, recordKey, record, before, List.of(), siblings);
+        } else {
+            entry =
+                    new Entry(
+                            key, recordKey, record, before, dotsOfValues(siblings), Siblings.NONE);
+        }
         records.put(recordKey, entry);
         recordCountDelta +=
                 entry.recordCountDelta()
@@ -129,9 +147,9 @@ final class WriteBatch implements Overlay {
                         + (previousEntry == null ? OVERHEAD_BYTES : -previousEntry.sizeBytes());
     }
 
-    private static List<Dot> dotsOfValues(RecordLookup current) {
-        List<Dot> dots = new ArrayList<>(current.siblings().values().size());
-        for (Sibling sibling : current.siblings().values()) {
+    private static List<Dot> dotsOfValues(Siblings siblings) {
+        List<Dot> dots = new ArrayList<>(siblings.values().size());
+        for (Sibling sibling : siblings.values()) {
             if (!sibling.isTombstone()) {
                 dots.add(sibling.dot());
             }

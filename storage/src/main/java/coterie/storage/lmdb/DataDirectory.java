@@ -111,6 +111,9 @@ public final class DataDirectory implements AutoCloseable {
         if (format >= DirectoryLabel.FORMAT_WITH_DELTAS) {
             shards.forEach(shard -> shard.engine().enableDeltaLogging());
         }
+        if (format >= DirectoryLabel.FORMAT_WITH_PATCHES) {
+            shards.forEach(shard -> shard.engine().enablePatchLogging());
+        }
     }
 
     /** The random id that was assigned when the directory was created. */
@@ -214,6 +217,9 @@ public final class DataDirectory implements AutoCloseable {
         shards.add(lmdbShard);
         if (label.format() >= DirectoryLabel.FORMAT_WITH_DELTAS) {
             lmdbShard.engine().enableDeltaLogging();
+        }
+        if (label.format() >= DirectoryLabel.FORMAT_WITH_PATCHES) {
+            lmdbShard.engine().enablePatchLogging();
         }
         return lmdbShard.engine();
     }

@@ -40,6 +40,9 @@ record DirectoryLabel(
     /** The first format whose commit log may omit the values of a previous record. */
     static final int FORMAT_WITH_DELTAS = 4;
 
+    /** The first format whose commit log may hold patches of maps. */
+    static final int FORMAT_WITH_PATCHES = 5;
+
     /** The format that a directory keeps while version 0.1.0 may have to open it again. */
     static final int FORMAT_OF_FIRST_RELEASE = 2;
 

@@ -1,16 +1,20 @@
 package coterie.storage.map;
 
 import coterie.storage.version.Actor;
+import coterie.storage.version.CausalContext;
 import coterie.storage.version.Dot;
+import coterie.storage.version.EntryCounts;
+import coterie.storage.version.EntryLayout;
+import coterie.storage.version.PackedEntries;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import java.math.BigInteger;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -41,18 +45,6 @@ public final class CounterFolding {
 
     private CounterFolding() {}
 
-    private record Subtotal(Sibling sibling, MapEntry entry) {}
-
-    private static List<Subtotal> subtotalsOf(Siblings siblings) {
-        List<Subtotal> totals = new ArrayList<>();
-        for (Sibling sibling : siblings.values()) {
-            if (sibling.value().isCounterTotal()) {
-                totals.add(new Subtotal(sibling, Objects.requireNonNull(MapEntry.of(sibling))));
-            }
-        }
-        return totals;
-    }
-
     /**
      * Whether the map has too many request ids or totals.
      *
@@ -60,8 +52,12 @@ public final class CounterFolding {
      *     be folded
      */
     public static boolean isDue(Siblings siblings, int replicaCount) {
-        if (siblings.values().size() <= MAX_UNFOLDED_TOTALS) {
+        EntryCounts entryCounts = EntryCounts.of(siblings.values());
+        if (entryCounts.totals() <= MAX_UNFOLDED_TOTALS) {
             return false;
+        }
+        if (entryCounts.idEntries() > MAX_UNFOLDED_TOTALS) {
+            return true;
         }
         Map<String, Integer> counts = new HashMap<>();
         int foldableCount = 0;
@@ -79,6 +75,34 @@ public final class CounterFolding {
         return false;
     }
 
+    /** Whether {@link #isDue} must be evaluated again, which decodes all counters of a map. */
+    public static boolean mayChangeDue(Siblings before, Siblings after, int replicaCount) {
+        if (!(before.values() instanceof PackedEntries earlier
+                && after.values() instanceof PackedEntries later)) {
+            return hasManyEntries(before) || hasManyEntries(after);
+        }
+        int earlierIds = earlier.counts().idEntries();
+        int laterIds = later.counts().idEntries();
+        if (earlierIds != laterIds || later.counts().totals() < earlier.counts().totals()) {
+            return true;
+        }
+        if (later.counts().totals() == earlier.counts().totals()) {
+            return false;
+        }
+        Map<Integer, Integer> counts = new HashMap<>();
+        for (Sibling total :
+                EntrySearch.sameIdentityAs(earlier.compareWith(later).onlyThere(), later)) {
+            if (counts.merge(EntrySearch.hashOf(total), 1, Integer::sum) > replicaCount + 1) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean hasManyEntries(Siblings siblings) {
+        return siblings.values().size() > MAX_UNFOLDED_TOTALS && siblings.hasMapEntries();
+    }
+
     /**
      * The totals that this replica will not increase, and whose requests can no longer be retried.
      *
@@ -88,13 +112,17 @@ public final class CounterFolding {
     public static List<CounterSubtotalVersion> listCandidates(
             Siblings siblings, @Nullable Actor localActor, long clusterMillis) {
         List<CounterSubtotalVersion> candidates = new ArrayList<>();
-        for (Subtotal total : subtotalsOf(siblings)) {
-            Sibling sibling = total.sibling();
+        for (Sibling sibling : siblings.values()) {
+            if (!sibling.value().isCounterTotal()) {
+                continue;
+            }
+            boolean hasIds = EntryLayout.holdsRequestIds(sibling.value());
             boolean mayGrow =
-                    total.entry().isRunningTotal() && sibling.dot().actor().equals(localActor);
+                    !hasIds
+                            && sibling.value().revision() == 0
+                            && sibling.dot().actor().equals(localActor);
             boolean mayBeRetried =
-                    total.entry().hasRequestId()
-                            && sibling.writtenAtMillis() + RETRY_WINDOW_MILLIS >= clusterMillis;
+                    hasIds && sibling.writtenAtMillis() + RETRY_WINDOW_MILLIS >= clusterMillis;
             if (!mayGrow && !mayBeRetried) {
                 candidates.add(CounterSubtotalVersion.of(sibling));
             }
@@ -103,30 +131,49 @@ public final class CounterFolding {
     }
 
     /**
-     * The candidates that are still among the siblings. Entries with the same request id are
-     * included either all or not at all, because an entry left behind would be counted a second
-     * time.
+     * The candidates that are still among the siblings, and that can be folded without counting a
+     * request id twice.
+     *
+     * <p>Single increments with the same id are included either all or not at all. Retries could
+     * chain blocks together without end, so a fold instead leaves a block's id to any entry that
+     * stays. The folding replica is certain to have that entry only if it was here at the listing.
+     *
+     * @param listedContext the map's context when the candidates were listed
      */
     public static List<CounterSubtotalVersion> unchangedCandidates(
-            Siblings siblings, List<CounterSubtotalVersion> candidates) {
-        return select(siblings, candidates).stream()
+            Siblings siblings,
+            List<CounterSubtotalVersion> candidates,
+            CausalContext listedContext) {
+        Set<CounterSubtotalVersion> wanted = new HashSet<>(candidates);
+        return Subtotal.byField(siblings).values().stream()
+                .flatMap(totals -> select(totals, wanted, listedContext).stream())
                 .map(total -> CounterSubtotalVersion.of(total.sibling()))
+                .sorted(Comparator.comparing(CounterSubtotalVersion::dot))
                 .toList();
     }
 
-    private static List<Subtotal> select(Siblings siblings, List<CounterSubtotalVersion> versions) {
-        Set<CounterSubtotalVersion> wantedVersions = new HashSet<>(versions);
-        Set<MapEntry.Identity> partlySelected = new HashSet<>();
+    private static List<Subtotal> select(
+            List<Subtotal> totals,
+            Set<CounterSubtotalVersion> wanted,
+            CausalContext listedContext) {
         List<Subtotal> selected = new ArrayList<>();
-        for (Subtotal total : subtotalsOf(siblings)) {
-            if (wantedVersions.contains(CounterSubtotalVersion.of(total.sibling()))) {
-                selected.add(total);
-            } else if (total.entry().hasRequestId()) {
-                partlySelected.add(total.entry().identity());
-            }
+        List<Subtotal> staying = new ArrayList<>();
+        for (Subtotal total : totals) {
+            (wanted.contains(CounterSubtotalVersion.of(total.sibling())) ? selected : staying)
+                    .add(total);
         }
-        selected.removeIf(total -> partlySelected.contains(total.entry().identity()));
+        CountedIds stayingIds = idsOf(staying);
+        staying.removeIf(total -> listedContext.covers(total.sibling().dot()));
+        CountedIds idsSinceListing = idsOf(staying);
+        selected.removeIf(
+                total -> (total.isBlock() ? idsSinceListing : stayingIds).containsAnyOf(total));
         return selected;
+    }
+
+    private static CountedIds idsOf(List<Subtotal> totals) {
+        CountedIds ids = new CountedIds(totals);
+        BigInteger _ = ids.count(totals);
+        return ids;
     }
 
     /**
@@ -134,36 +181,32 @@ public final class CounterFolding {
      * because a new dot would survive a concurrent delete.
      */
     public static Siblings fold(Siblings siblings, List<CounterSubtotalVersion> confirmed) {
-        Map<String, List<Subtotal>> byField = new TreeMap<>();
-        for (Subtotal total : select(siblings, confirmed)) {
-            byField.computeIfAbsent(total.entry().field(), _ -> new ArrayList<>()).add(total);
-        }
+        Set<CounterSubtotalVersion> wanted = new HashSet<>(confirmed);
         SortedMap<Dot, Sibling> values = new TreeMap<>();
         siblings.values().forEach(sibling -> values.put(sibling.dot(), sibling));
-        for (List<Subtotal> parts : byField.values()) {
-            if (parts.size() > 1 || parts.getFirst().entry().hasRequestId()) {
-                parts.forEach(part -> values.remove(part.sibling().dot()));
-                values.put(parts.getFirst().sibling().dot(), sum(parts));
-            }
-        }
+        Subtotal.byField(siblings)
+                .forEach((field, totals) -> {
+                    List<Subtotal> parts = select(totals, wanted, siblings.context());
+                    if (parts.size() > 1 || (parts.size() == 1 && parts.getFirst().ids() != null)) {
+                        parts.forEach(part -> values.remove(part.sibling().dot()));
+                        List<Subtotal> staying = new ArrayList<>(totals);
+                        staying.removeIf(total -> !values.containsKey(total.sibling().dot()));
+                        CountedIds counted = new CountedIds(totals);
+                        BigInteger _ = counted.count(staying);
+                        Sibling folded = folded(field, parts, counted.count(parts));
+                        values.put(folded.dot(), folded);
+                    }
+                });
         return Siblings.of(siblings.context(), List.copyOf(values.values()));
     }
 
-    private static Sibling sum(List<Subtotal> parts) {
-        Set<MapEntry.Identity> counted = new HashSet<>();
-        BigInteger sum = BigInteger.ZERO;
+    private static Sibling folded(String field, List<Subtotal> parts, BigInteger sum) {
         long revision = 0;
         for (Subtotal part : parts) {
-            MapEntry entry = part.entry();
-            if (!entry.hasRequestId() || counted.add(entry.identity())) {
-                sum = sum.add(entry.total());
-            }
-            revision = Math.max(revision, entry.revision());
+            revision = Math.max(revision, part.sibling().value().revision());
         }
-        Subtotal first = parts.getFirst();
-        MapEntry folded =
-                new MapEntry(MapEntry.Kind.COUNTER, first.entry().field(), "", sum, revision + 1);
-        return new Sibling(
-                first.sibling().dot(), first.sibling().writtenAtMillis(), folded.toContent());
+        Sibling first = parts.getFirst().sibling();
+        MapEntry folded = new MapEntry(MapEntry.Kind.COUNTER, field, "", sum, revision + 1);
+        return new Sibling(first.dot(), first.writtenAtMillis(), folded.toContent());
     }
 }

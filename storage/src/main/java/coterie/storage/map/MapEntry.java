@@ -6,8 +6,10 @@ import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.version.Content;
+import coterie.storage.version.EntryLayout;
 import coterie.storage.version.Sibling;
 import java.math.BigInteger;
+import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +27,7 @@ public record MapEntry(Kind kind, String field, String text, BigInteger total, l
     public static final int MAX_FIELD_BYTES = 255;
     public static final int MAX_ELEMENT_BYTES = 1_024;
 
-    /** The ordinals are stored, so new kinds must be appended. */
+    /** The ordinals are stored. The number 4 belongs to {@link IdBlock}. */
     public enum Kind {
         COUNTER,
         SET,
@@ -81,7 +83,18 @@ public record MapEntry(Kind kind, String field, String text, BigInteger total, l
      * Groups the entries that describe the same set element, flag, register or request id. All
      * totals of a counter that have no request id share one identity.
      */
-    public record Identity(Kind kind, String field, String detail) {}
+    public record Identity(Kind kind, String field, String detail) implements Comparable<Identity> {
+        private static final Comparator<Identity> ORDER =
+                Comparator.comparing(Identity::detail)
+                        .thenComparing(Identity::field)
+                        .thenComparing(Identity::kind);
+
+        /** Keeps hash tables fast if a client's strings have equal hash codes. */
+        @Override
+        public int compareTo(Identity other) {
+            return ORDER.compare(this, other);
+        }
+    }
 
     public Identity identity() {
         return new Identity(kind, field, kind == Kind.REGISTER ? "" : text);
@@ -105,9 +118,14 @@ public record MapEntry(Kind kind, String field, String text, BigInteger total, l
         return new Content(Content.MAP_ENTRY_TYPE, out.toBytes());
     }
 
-    /** The entry that a sibling holds, or null if it is a tombstone or a plain value. */
+    /**
+     * The entry that a sibling holds, or null if it is a tombstone, a plain value or an {@link
+     * IdBlock}.
+     */
     public static @Nullable MapEntry of(Sibling sibling) {
-        if (!(sibling.value() instanceof Content content) || !content.isMapEntry()) {
+        if (!(sibling.value() instanceof Content content)
+                || !content.isMapEntry()
+                || EntryLayout.isIdBlock(content.bytes())) {
             return null;
         }
         try {

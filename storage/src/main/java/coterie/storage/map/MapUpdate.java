@@ -16,6 +16,14 @@ public record MapUpdate(
 
     public static final int MAX_ENTRIES = 10_000;
 
+    private static final int MAX_ID_BYTES = 5 << 20;
+    private static final long ID_TO_MAP_BYTES_RATIO = 5;
+
+    /** The space for request ids, in addition to a map's maximum size. */
+    public static int maxIdBytes(int maxBytes) {
+        return (int) Math.min(MAX_ID_BYTES, ID_TO_MAP_BYTES_RATIO * maxBytes);
+    }
+
     public boolean hasRemovals() {
         return !removed.isEmpty() || !removedFields.isEmpty();
     }

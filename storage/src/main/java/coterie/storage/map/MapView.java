@@ -5,9 +5,7 @@ import coterie.storage.version.Siblings;
 import java.math.BigInteger;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -33,20 +31,18 @@ public record MapView(
                         new TreeMap<>(ORDER),
                         new TreeMap<>(ORDER),
                         new TreeSet<>(ORDER));
-        Set<MapEntry.Identity> counted = new HashSet<>();
+        Subtotal.byField(siblings)
+                .forEach((field, totals) ->
+                        view.counters.put(field, new CountedIds(totals).count(totals)));
         Map<String, Long> assignedMillis = new HashMap<>();
         for (Sibling sibling : siblings.values()) {
-            MapEntry entry = MapEntry.of(sibling);
+            MapEntry entry = sibling.value().isCounterTotal() ? null : MapEntry.of(sibling);
             if (entry == null) {
                 continue;
             }
             String field = entry.field();
             switch (entry.kind()) {
-                case COUNTER -> {
-                    if (!entry.hasRequestId() || counted.add(entry.identity())) {
-                        view.counters.merge(field, entry.total(), BigInteger::add);
-                    }
-                }
+                case COUNTER -> {}
                 case SET ->
                         view.sets
                                 .computeIfAbsent(field, _ -> new TreeSet<>(ORDER))

@@ -1,8 +1,10 @@
 package coterie.storage.merkle;
 
 import coterie.ring.Key;
+import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Dot;
+import coterie.storage.version.PackedEntries;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import java.lang.invoke.MethodHandles;
@@ -42,6 +44,24 @@ final class Murmur3 {
      * total, and 0 otherwise.
      */
     static VersionDigest digest(Key key, Siblings siblings, int replicaCount) {
+        if (!(siblings.values() instanceof PackedEntries packed)) {
+            return compute(key, siblings, replicaCount);
+        }
+        PackedEntries.CachedDigest cached = packed.cachedDigest();
+        if (cached != null
+                && cached.replicaCount() == replicaCount
+                && cached.key().equals(key)
+                && cached.context().equals(siblings.context())) {
+            return new VersionDigest(cached.high(), cached.low());
+        }
+        VersionDigest digest = compute(key, siblings, replicaCount);
+        packed.cache(
+                new PackedEntries.CachedDigest(
+                        key, siblings.context(), replicaCount, digest.high(), digest.low()));
+        return digest;
+    }
+
+    private static VersionDigest compute(Key key, Siblings siblings, int replicaCount) {
         Murmur3 hash = new Murmur3();
         hash.add(replicaCount);
         hash.add(key.bucket());
@@ -51,13 +71,27 @@ final class Murmur3 {
         hash.add(context.singleDots());
         List<Sibling> values = siblings.values();
         hash.add(values.size());
-        for (int i = 0; i < values.size(); i++) {
-            Sibling sibling = values.get(i);
-            hash.add(sibling.dot());
-            long revision = sibling.value().revision();
-            hash.add(sibling.isTombstone() || revision > 0 ? revision + 1 : 0);
+        if (values instanceof PackedEntries packed) {
+            packed.forEachVersion(hash::addSibling);
+        } else {
+            for (int i = 0; i < values.size(); i++) {
+                Sibling sibling = values.get(i);
+                Dot dot = sibling.dot();
+                hash.addSibling(
+                        dot.actor(),
+                        dot.counter(),
+                        sibling.isTombstone(),
+                        sibling.value().revision());
+            }
         }
         return hash.finish();
+    }
+
+    private void addSibling(Actor actor, long counter, boolean isTombstone, long revision) {
+        add(actor.incarnation());
+        add(actor.firstCounter());
+        add(counter);
+        add(isTombstone || revision > 0 ? revision + 1 : 0);
     }
 
     private void add(List<Dot> dots) {

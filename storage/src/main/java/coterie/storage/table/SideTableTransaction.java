@@ -13,6 +13,7 @@ import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.Purge;
 import coterie.storage.Slot;
+import coterie.storage.StoreHint;
 import coterie.storage.StoredRecord;
 import coterie.storage.Update;
 import coterie.storage.binary.MalformedException;
@@ -78,6 +79,9 @@ public final class SideTableTransaction {
      * @throws coterie.storage.version.DivergedException if the update contradicts the stored hint
      */
     public @Nullable StagedChange stageHintUpdate(Slot.Hint slot, Update update) {
+        if (update instanceof StoreHint hint && hint.isLeftToRepair()) {
+            return new StagedChange(Change.HintDropped.DROPPED, () -> recordMissedHint(slot));
+        }
         HintLookup existing = hint(slot);
         if (update instanceof DiscardCorruptHint(long order)) {
             return new StagedChange(
@@ -92,7 +96,7 @@ public final class SideTableTransaction {
         Change change = update.apply(existing.toRecordLookup(), parameters.dotSource());
         boolean countsForQuorum = update.countsTowardsQuorum(existing.countsTowardsQuorum());
         return switch (change) {
-            case Change.Store(StoredRecord record, var _) -> {
+            case Change.Store(StoredRecord record, var _, var _) -> {
                 if (hasCapacity(slot, existing, record)) {
                     yield new StagedChange(
                             change, () -> putHint(slot, existing, record, countsForQuorum));
@@ -339,7 +343,7 @@ public final class SideTableTransaction {
                 changes.remove(ShardTable.FOLDS, recordKey);
             }
         } else if (!hasRow) {
-            putFoldCandidates(recordKey, 0, List.of());
+            putFoldCandidates(recordKey, 0, CausalContext.EMPTY, List.of());
         }
     }
 
@@ -349,6 +353,7 @@ public final class SideTableTransaction {
             putFoldCandidates(
                     recordKey,
                     parameters.commit(),
+                    record.siblings().context(),
                     CounterFolding.listCandidates(
                             record.siblings(), record.actor(), clusterMillis));
         } else {
@@ -357,10 +362,14 @@ public final class SideTableTransaction {
     }
 
     private void putFoldCandidates(
-            byte[] recordKey, long commit, List<CounterSubtotalVersion> totals) {
+            byte[] recordKey,
+            long commit,
+            CausalContext context,
+            List<CounterSubtotalVersion> totals) {
         Output out = new Output();
         out.u64(commit);
         CounterSubtotalVersion.encode(out, totals);
+        VersionCodec.encode(out, context);
         changes.put(ShardTable.FOLDS, recordKey, out.toBytes());
     }
 

@@ -10,6 +10,7 @@ import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.core.Engine;
 import coterie.storage.core.LogEntry;
+import coterie.storage.core.RecordPatch;
 import coterie.storage.core.ShardState;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.StorageSettings;
@@ -374,14 +375,22 @@ public final class SimulatedDisk {
                             (key, delta) ->
                                     Objects.requireNonNull(
                                             delta.fillInOmittedValues(durableSiblings(key))),
-                            (table, key, row) -> {
-                                undoLog.add(
-                                        new UndoEntry(table, key, expectedRows(table).get(key)));
-                                put(table, key, Row.copyOf(row).value());
-                            });
+                            this::onPatchLogged,
+                            this::onRowLogged);
         } catch (MalformedException impossible) {
             throw new IOException(impossible);
         }
+    }
+
+    private void onPatchLogged(byte[] key, ByteBuffer patch) throws MalformedException {
+        StoredRecord patched =
+                Objects.requireNonNull(RecordPatch.apply(patch, durableSiblings(key)));
+        onRowLogged(ShardTable.RECORDS, key, LogEntry.toRow(patched));
+    }
+
+    private void onRowLogged(ShardTable table, byte[] key, @Nullable ByteBuffer row) {
+        undoLog.add(new UndoEntry(table, key, expectedRows(table).get(key)));
+        put(table, key, Row.copyOf(row).value());
     }
 
     private Siblings durableSiblings(byte[] recordKey) {

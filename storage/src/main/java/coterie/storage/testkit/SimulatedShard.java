@@ -68,6 +68,7 @@ public final class SimulatedShard implements EngineRuntime {
             throw new UncheckedIOException(e);
         }
         engine.enableDeltaLogging();
+        engine.enablePatchLogging();
         disk.checkRecovered();
     }
 

@@ -118,13 +118,13 @@ public final class CausalContext {
 
     /** Whether every dot of the other set is in this one. */
     public boolean covers(CausalContext other) {
-        for (Dot entry : other.vector) {
-            if (!covers(vector, entry)) {
+        for (int i = 0; i < other.vector.size(); i++) {
+            if (!covers(vector, other.vector.get(i))) {
                 return false;
             }
         }
-        for (Dot dot : other.singleDots) {
-            if (!covers(dot)) {
+        for (int i = 0; i < other.singleDots.size(); i++) {
+            if (!covers(other.singleDots.get(i))) {
                 return false;
             }
         }
@@ -155,7 +155,17 @@ public final class CausalContext {
      * all of those writes.
      */
     public CausalContext withAllUpTo(Dot dot) {
-        return covers(vector, dot) ? this : of(concat(vector, List.of(dot)), singleDots);
+        if (covers(vector, dot)) {
+            return this;
+        }
+        for (int i = 0; i < vector.size(); i++) {
+            if (vector.get(i).actor().equals(dot.actor())) {
+                Dot[] advanced = vector.toArray(new Dot[vector.size()]);
+                advanced[i] = dot;
+                return of(List.of(advanced), singleDots);
+            }
+        }
+        return of(vector.isEmpty() ? List.of(dot) : concat(vector, List.of(dot)), singleDots);
     }
 
     /** Returns this set without the vector entries and single dots that the other set covers. */
@@ -206,18 +216,16 @@ public final class CausalContext {
 
     /** The greatest counter among all actors with this incarnation, or 0 if there is none. */
     public long greatestCounterOf(long incarnation) {
+        return Math.max(
+                greatestCounterOf(vector, incarnation), greatestCounterOf(singleDots, incarnation));
+    }
+
+    private static long greatestCounterOf(List<Dot> dots, long incarnation) {
         long greatest = 0;
-        for (Dot entry : vector) {
-            greatest =
-                    entry.actor().incarnation() == incarnation
-                            ? Math.max(greatest, entry.counter())
-                            : greatest;
-        }
-        for (Dot dot : singleDots) {
-            greatest =
-                    dot.actor().incarnation() == incarnation
-                            ? Math.max(greatest, dot.counter())
-                            : greatest;
+        for (int i = 0; i < dots.size(); i++) {
+            if (dots.get(i).actor().incarnation() == incarnation) {
+                greatest = Math.max(greatest, dots.get(i).counter());
+            }
         }
         return greatest;
     }

@@ -17,8 +17,7 @@ import java.util.Arrays;
 public record Content(String contentType, byte[] stored, boolean isCompressed, long expiresAtMillis)
         implements Value {
     /**
-     * The reserved content type of map entries, which clients cannot send. An entry's bytes begin
-     * with a varint revision and a kind byte, which is 0 for a counter total.
+     * The reserved content type of map entries, which clients cannot send. See {@link EntryLayout}.
      */
     public static final String MAP_ENTRY_TYPE = "\0entry";
 
@@ -69,14 +68,7 @@ public record Content(String contentType, byte[] stored, boolean isCompressed, l
 
     @Override
     public boolean isCounterTotal() {
-        if (!isMapEntry()) {
-            return false;
-        }
-        int revisionEnd = 0;
-        while (stored[revisionEnd] < 0) {
-            revisionEnd++;
-        }
-        return stored[revisionEnd + 1] == 0;
+        return isMapEntry() && EntryLayout.isCounterTotal(stored);
     }
 
     @Override

@@ -24,6 +24,7 @@ public final class Siblings {
     public static final Siblings NONE = new Siblings(CausalContext.EMPTY, List.of());
 
     private static final long SIBLING_HEAP_BYTES = 160;
+    private static final long PACKED_ENTRY_HEAP_BYTES = 56;
 
     private static final Comparator<Sibling> BY_EXPIRY =
             Comparator.comparingLong((Sibling sibling) -> sibling.value().expiresAtMillis())
@@ -35,12 +36,19 @@ public final class Siblings {
 
     Siblings(CausalContext context, List<Sibling> values) {
         this.context = context;
-        this.values = values;
+        this.values = PackedEntries.packIfLargeMap(values);
+        this.sizeBytes = sizeOf(this.values);
+    }
+
+    private static long sizeOf(List<Sibling> values) {
+        if (values instanceof PackedEntries packed) {
+            return packed.counts().bytes();
+        }
         long sum = 0;
         for (int i = 0; i < values.size(); i++) {
             sum += values.get(i).value().sizeBytes();
         }
-        this.sizeBytes = sum;
+        return sum;
     }
 
     /**
@@ -92,6 +100,9 @@ public final class Siblings {
         if (context.covers(dot) || clientContext.covers(dot)) {
             throw new IllegalStateException("the dot " + dot + " was already issued");
         }
+        if (isSupersededBy(clientContext)) {
+            return new Siblings(context.join(clientContext).withAllUpTo(dot), List.of(newSibling));
+        }
         List<Sibling> newValues = new ArrayList<>(values.size() + 1);
         int insertIndex = 0;
         for (Sibling sibling : values) {
@@ -104,6 +115,15 @@ public final class Siblings {
         return new Siblings(context.join(clientContext).withAllUpTo(dot), List.copyOf(newValues));
     }
 
+    private boolean isSupersededBy(CausalContext other) {
+        for (int i = 0; i < values.size(); i++) {
+            if (!other.covers(values.get(i).dot())) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /**
      * Merges the states of two replicas. A sibling that both have is kept. A sibling that only one
      * has is kept unless the other's context covers its dot, which means that it was superseded
@@ -114,6 +134,32 @@ public final class Siblings {
      *     a correct history
      */
     public Siblings merge(Siblings other) {
+        if (values instanceof PackedEntries packed
+                && other.values instanceof PackedEntries otherPacked) {
+            // Common siblings are always kept, so only the others need merging.
+            PackedEntries.Difference difference = packed.compareWith(otherPacked);
+            Siblings merged =
+                    new Siblings(context, difference.onlyHere())
+                            .mergeEach(new Siblings(other.context, difference.onlyThere()));
+            return new Siblings(
+                    merged.context,
+                    PackedEntries.edit(values, dotsOf(difference.onlyHere()), merged.values));
+        }
+        return isReplacedBy(other) ? other : mergeEach(other);
+    }
+
+    /** The usual case at a replica: a single new value has superseded everything here. */
+    private boolean isReplacedBy(Siblings other) {
+        return other.values.size() == 1
+                && !context.covers(other.values.getFirst().dot())
+                && other.context.covers(context);
+    }
+
+    public static List<Dot> dotsOf(List<Sibling> siblings) {
+        return siblings.stream().map(Sibling::dot).toList();
+    }
+
+    private Siblings mergeEach(Siblings other) {
         if (context.equals(other.context)) {
             if (values.equals(other.values)) {
                 return this;
@@ -223,6 +269,9 @@ public final class Siblings {
 
     /** Whether the key is a map, or has become one concurrently with a plain write. */
     public boolean hasMapEntries() {
+        if (values instanceof PackedEntries packed) {
+            return packed.counts().entries() > 0;
+        }
         for (int i = 0; i < values.size(); i++) {
             if (values.get(i).value().isMapEntry()) {
                 return true;
@@ -231,8 +280,16 @@ public final class Siblings {
         return false;
     }
 
+    /** Whether the siblings are {@link PackedEntries}, none of which expires. */
+    public boolean isLargeMap() {
+        return values instanceof PackedEntries;
+    }
+
     /** Removes the siblings that have expired by this time, and keeps the context. */
     public Siblings withoutExpired(long nowMillis) {
+        if (isLargeMap()) {
+            return this;
+        }
         for (int i = 0; i < values.size(); i++) {
             if (values.get(i).value().isExpiredAt(nowMillis)) {
                 return new Siblings(
@@ -262,6 +319,9 @@ public final class Siblings {
      * Value#NEVER}.
      */
     public long nextExpiryMillis() {
+        if (isLargeMap()) {
+            return Value.NEVER;
+        }
         long earliestMillis = Value.NEVER;
         for (int i = 0; i < values.size(); i++) {
             if (values.get(i).value() instanceof Content content) {
@@ -312,7 +372,11 @@ public final class Siblings {
      */
     public CausalContext prunableEntries() {
         Set<Actor> activeActors = new TreeSet<>();
-        values.forEach(sibling -> activeActors.add(sibling.dot().actor()));
+        if (values instanceof PackedEntries packed) {
+            packed.forEachActor(activeActors::add);
+        } else {
+            values.forEach(sibling -> activeActors.add(sibling.dot().actor()));
+        }
         return CausalContext.of(
                 context.vector().stream()
                         .filter(dot -> !activeActors.contains(dot.actor()))
@@ -349,8 +413,8 @@ public final class Siblings {
 
     /** Whether the key has no siblings, or only tombstones. */
     public boolean isAbsent() {
-        for (Sibling sibling : values) {
-            if (!sibling.isTombstone()) {
+        for (int i = 0; i < values.size(); i++) {
+            if (!values.get(i).isTombstone()) {
                 return false;
             }
         }
@@ -367,7 +431,8 @@ public final class Siblings {
      * #sizeBytes()}.
      */
     public long heapBytes() {
-        return sizeBytes() + SIBLING_HEAP_BYTES * Math.max(0, values.size() - 1);
+        long bytesEach = isLargeMap() ? PACKED_ENTRY_HEAP_BYTES : SIBLING_HEAP_BYTES;
+        return sizeBytes() + bytesEach * Math.max(0, values.size() - 1);
     }
 
     @Override

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *     value. It must never be stored or merged
  * @param omitted the positions of the placeholders
  */
-public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) {
+public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) implements PartialSiblings {
 
     /** Smaller savings are not worth the risk that the receiver lacks a value. */
     public static final int MIN_OMITTED_BYTES = 256;
@@ -61,6 +61,7 @@ public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) {
      * Takes the omitted values from the receiver's siblings, or returns null if it lacks one. A
      * value that the receiver has already superseded is left out, as merging would drop it.
      */
+    @Override
     public @Nullable Siblings fillInOmittedValues(Siblings local) {
         List<Sibling> values = new ArrayList<>(partialSiblings.values().size());
         List<Sibling> localValues = local.values();
@@ -84,5 +85,10 @@ public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) {
             }
         }
         return new Siblings(partialSiblings.context(), List.copyOf(values));
+    }
+
+    @Override
+    public long heapBytes() {
+        return partialSiblings.heapBytes();
     }
 }

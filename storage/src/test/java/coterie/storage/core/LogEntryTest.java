@@ -3,11 +3,19 @@ package coterie.storage.core;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.ring.Key;
 import coterie.storage.EngineProbe;
 import coterie.storage.RecordLookup;
+import coterie.storage.StoredRecord;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
+import coterie.storage.map.MapEntry;
 import coterie.storage.table.Row;
+import coterie.storage.version.Actor;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Dot;
+import coterie.storage.version.Sibling;
+import coterie.storage.version.Siblings;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -15,6 +23,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class LogEntryTest {
@@ -59,6 +68,7 @@ final class LogEntryTest {
                 LogEntry.decode(
                         ByteBuffer.wrap(HexFormat.of().parseHex(hex)),
                         (_, delta) -> delta.partialSiblings(),
+                        (_, _) -> {},
                         (table, key, value) ->
                                 rows.add(
                                         table.number()
@@ -99,7 +109,7 @@ final class LogEntryTest {
         group.setListed(bytes("listed"), false);
         Output out = new Output();
         out.zeros(3);
-        assertThat(hex(LogEntry.encode(out, group, STATE, _ -> false)))
+        assertThat(hex(LogEntry.encode(out, group, STATE, _ -> false, false)))
                 .isEqualTo(FORMAT_1_HEADER + removedRowHex(1, "listed") + removedRowHex(0, "key"));
     }
 
@@ -120,5 +130,48 @@ final class LogEntryTest {
         }
         assertThatThrownBy(() -> decodeRows("02" + complete.substring(2)))
                 .isInstanceOf(MalformedException.class);
+    }
+
+    @Test
+    void aChangeToALargeMapIsLoggedAsAPatchThatFitsOnlyItsBase() throws MalformedException {
+        for (int size : new int[] {100, 1_000, 10_000}) {
+            WriteBatch group = new WriteBatch();
+            group.put(
+                    Key.of("b", new byte[] {1}),
+                    new byte[] {1},
+                    mapOf(size),
+                    new RecordLookup.Found(mapOf(size - 1)));
+            ByteBuffer entry = LogEntry.encode(new Output(), group, STATE, _ -> true, true);
+
+            assertThat(entry.remaining()).isLessThan(150);
+            ByteBuffer patch = patchesIn(entry).getFirst();
+            assertThat(RecordPatch.apply(patch, mapOf(size - 1).siblings())).isEqualTo(mapOf(size));
+            assertThat(RecordPatch.apply(patch, mapOf(size - 2).siblings())).isNull();
+            assertThat(patchesIn(LogEntry.encode(new Output(), group, STATE, _ -> true, false)))
+                    .isEmpty();
+            assertThat(patchesIn(LogEntry.encode(new Output(), group, STATE, _ -> false, true)))
+                    .isEmpty();
+        }
+    }
+
+    private static List<ByteBuffer> patchesIn(ByteBuffer entry) throws MalformedException {
+        List<ByteBuffer> patches = new ArrayList<>();
+        LogEntry.decode(entry, (_, _) -> null, (_, patch) -> patches.add(patch), (_, _, _) -> {});
+        return patches;
+    }
+
+    private static StoredRecord mapOf(int size) {
+        Actor actor = new Actor(1, 1);
+        List<Sibling> flags =
+                IntStream.rangeClosed(1, size)
+                        .mapToObj(i ->
+                                new Sibling(
+                                        new Dot(actor, i), 0, MapEntry.flag("f" + i).toContent()))
+                        .toList();
+        return new StoredRecord(
+                Siblings.of(CausalContext.EMPTY.withAllUpTo(flags.getLast().dot()), flags),
+                3,
+                actor,
+                true);
     }
 }

@@ -137,7 +137,8 @@ final class MemtableTest {
                                         new Output(),
                                         buffers.unsyncedBatch(),
                                         STATE,
-                                        buffers::hasActiveRecord),
+                                        buffers::hasActiveRecord,
+                                        false),
                                 () -> {});
                         check(buffers, model);
                         assertThat(buffers.activeBytes())
@@ -207,7 +208,7 @@ final class MemtableTest {
 
     static void sync(WriteBuffers buffers) {
         buffers.onSynced(
-                LogEntry.encode(new Output(), buffers.unsyncedBatch(), STATE, _ -> false),
+                LogEntry.encode(new Output(), buffers.unsyncedBatch(), STATE, _ -> false, false),
                 () -> {});
     }
 

@@ -17,6 +17,7 @@ import coterie.storage.codec.RegisterRowCodec;
 import coterie.storage.codec.TreeCodec;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.table.ExpiryRows;
+import coterie.storage.version.Siblings;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -105,7 +106,10 @@ class StoredBytesFuzzTest {
                 HexFormat.of().parseHex("01" + state + row + row),
                 bytes ->
                         LogEntry.decode(
-                                bytes, (_, delta) -> delta.partialSiblings(), (_, _, _) -> {}));
+                                bytes,
+                                (_, delta) -> delta.partialSiblings(),
+                                (_, patch) -> RecordPatch.apply(patch, Siblings.NONE),
+                                (_, _, _) -> {}));
         Fuzz.bytes(
                 _ -> HexFormat.of().parseHex(row + "06000173" + "0000" + state + "ff"),
                 bytes -> ShardCopy.restore(new ByteArrayInputStream(bytes), _ -> {}, false),

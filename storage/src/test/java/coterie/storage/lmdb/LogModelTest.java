@@ -7,6 +7,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.Listing;
+import coterie.storage.MapWrite;
 import coterie.storage.Page;
 import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
@@ -14,12 +15,16 @@ import coterie.storage.UpdateOutcome;
 import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.core.TreeUpdater;
+import coterie.storage.map.MapEntry;
+import coterie.storage.map.MapUpdate;
 import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.TreeView;
+import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.Content;
+import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -54,6 +59,44 @@ final class LogModelTest {
     @Test
     void randomOperationsAndCrashesLoseNoAcknowledgedWrite() {
         Property.forAll(8, Gen.longs(), seed -> new Run(seed, directory.resolve("s" + seed)).run());
+    }
+
+    @Test
+    void largeMapsAndTheirTreesAreRecoveredFromPatches() throws IOException {
+        SplittableRandom random = new SplittableRandom(1);
+        Key key = LmdbTestStore.key("map");
+        PartitionId partition = LmdbTestStore.PARTITIONER.of(key);
+        for (int round = 0; round < ROUNDS; round++) {
+            LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, random);
+            for (int step = 0; step < 20; step++) {
+                if (step == 3) {
+                    store.engine.enablePatchLogging();
+                }
+                if (step == 6 * round) {
+                    EngineInternals.requestFlush(store.engine);
+                }
+                List<MapEntry> flags =
+                        random.ints(50, 0, 500)
+                                .distinct()
+                                .mapToObj(i -> MapEntry.flag("f" + i))
+                                .toList();
+                MapUpdate update = new MapUpdate(flags, List.of(), List.of(), 1 << 20);
+                store.updateAsync(key, new MapWrite(update, Siblings.NONE, null, 0, 3, 0, true))
+                        .join();
+            }
+            RecordLookup acknowledged = store.read(key);
+            store.shard.simulateCrash();
+            store.mailbox.shutdown();
+
+            try (LmdbTestStore recovered = new LmdbTestStore(directory, SETTINGS, random)) {
+                assertThat(recovered.read(key)).isEqualTo(acknowledged);
+                CompletableFuture<TreeView> root = new CompletableFuture<>();
+                recovered.engine.readTreeNode(TreeQuery.root(partition, 1), root::complete);
+                assertThat(root.join().trusted()).isTrue();
+                assertThat(root.join().digest())
+                        .isEqualTo(VersionDigest.of(key, acknowledged.siblings(), 3));
+            }
+        }
     }
 
     private static final class Run {

@@ -51,9 +51,11 @@ public final class Replica {
 
     private final ShardContext shard;
     private final LostWritesTracker lostWritesTracker;
+    private final PatchReceiver patches;
 
     public Replica(ShardContext shard, LostWritesTracker lostWritesTracker) {
         this.shard = shard;
+        this.patches = new PatchReceiver(shard);
         this.lostWritesTracker = lostWritesTracker;
     }
 
@@ -146,6 +148,16 @@ public final class Replica {
                 outcome -> replicationReply(request, outcome));
     }
 
+    public void storeReplicatedWrite(NodeId from, WriteRequest.ReplicatePatch request) {
+        Reason rejection = rejectionReason(request.epoch(), request.key(), shard.self());
+        if (rejection != null) {
+            reject(from, request, rejection);
+            return;
+        }
+        shard.budget().recordClientWrite(request.patch().heapBytes());
+        patches.store(request, outcome -> shard.reply(from, replicationReply(request, outcome)));
+    }
+
     /**
      * Returns null if the node is a replica of the key. Otherwise the reason is {@code OTHER_EPOCH}
      * if the sender uses a different ring, and {@code MISDIRECTED} if not.
@@ -220,6 +232,7 @@ public final class Replica {
                             @Override
                             public void onCompleted(UpdateOutcome outcome) {
                                 shard.reply(from, toReply.apply(outcome));
+                                patches.onUpdated(slot.key(), outcome);
                             }
                         });
     }

@@ -86,6 +86,8 @@ public final class MessageCodec {
         return switch (kind) {
             case PeerRequest.Read.KIND -> PeerRequest.Read.decode(id, epoch, in);
             case WriteRequest.Replicate.KIND -> WriteRequest.Replicate.decode(id, epoch, in);
+            case WriteRequest.ReplicatePatch.KIND ->
+                    WriteRequest.ReplicatePatch.decode(id, epoch, in);
             case WriteRequest.ReplicateDelta.KIND ->
                     WriteRequest.ReplicateDelta.decode(id, epoch, in);
             case WriteRequest.ForwardWrite.KIND -> WriteRequest.ForwardWrite.decode(id, epoch, in);

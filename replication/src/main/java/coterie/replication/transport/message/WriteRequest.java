@@ -16,6 +16,7 @@ import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.MapPatch;
 import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Value;
 import java.util.BitSet;
@@ -140,6 +141,47 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             BitSet omitted = VersionCodec.decodeOmitted(in);
             SiblingsDelta delta = new SiblingsDelta(VersionCodec.decodeSiblings(in), omitted);
             return new ReplicateDelta(id, epoch, key, delta, replicaCount, timeoutMillis);
+        }
+    }
+
+    /**
+     * A {@link Replicate} of one update of a large map, to a primary. If that lacks an earlier
+     * update, it rejects the request as unsupported and is sent the whole record.
+     */
+    record ReplicatePatch(
+            long id, Epoch epoch, Key key, MapPatch patch, int replicaCount, int timeoutMillis)
+            implements WriteRequest<PeerReply.Stored> {
+        static final int KIND = 0x0F;
+
+        @Override
+        public ResponseTiming responseTiming() {
+            return ResponseTiming.PROMPT;
+        }
+
+        @Override
+        public Class<PeerReply.Stored> replyType() {
+            return PeerReply.Stored.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            MessageFields.putKey(out, key);
+            out.u8(replicaCount);
+            out.u32(timeoutMillis);
+            VersionCodec.encode(out, patch);
+        }
+
+        static ReplicatePatch decode(long id, Epoch epoch, Input in) throws MalformedException {
+            Key key = MessageFields.readKey(in);
+            int replicaCount = MessageFields.readReplicaCount(in);
+            int timeoutMillis = MessageFields.readNonNegativeInt(in);
+            return new ReplicatePatch(
+                    id, epoch, key, VersionCodec.decodePatch(in), replicaCount, timeoutMillis);
         }
     }
 

@@ -30,6 +30,7 @@ class MessageCodecTest {
                     "AcceptorCall",
                     "Compare",
                     "ReplicateDelta",
+                    "ReplicatePatch",
                     "StaleKeys",
                     "Fetch",
                     "Registers",

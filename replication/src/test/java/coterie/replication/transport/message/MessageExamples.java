@@ -33,6 +33,7 @@ import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
+import coterie.storage.version.MapPatch;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
@@ -185,14 +186,7 @@ final class MessageExamples {
                             new ReplicatedRecord(siblings(random), replicaCount),
                             random.nextBoolean() ? NODES.generate(random) : null,
                             timeoutMillis);
-            case 9 ->
-                    new WriteRequest.ReplicateDelta(
-                            id,
-                            epoch,
-                            key,
-                            delta(siblings(random), random),
-                            replicaCount,
-                            timeoutMillis);
+            case 9 -> partialWrite(id, epoch, key, replicaCount, timeoutMillis, random);
             case 2 ->
                     new WriteRequest.ForwardWrite(
                             id,
@@ -341,6 +335,30 @@ final class MessageExamples {
         return random.nextBoolean()
                 ? new ReplicaCount.Exactly(random.nextInt(1, n + 1))
                 : Gen.oneOf(List.<ReplicaCount>of(ReplicaCount.Symbolic.values())).generate(random);
+    }
+
+    private static WriteRequest<?> partialWrite(
+            long id,
+            Epoch epoch,
+            Key key,
+            int replicaCount,
+            int timeoutMillis,
+            SplittableGenerator random) {
+        return random.nextBoolean()
+                ? new WriteRequest.ReplicatePatch(
+                        id, epoch, key, patch(random), replicaCount, timeoutMillis)
+                : new WriteRequest.ReplicateDelta(
+                        id,
+                        epoch,
+                        key,
+                        delta(siblings(random), random),
+                        replicaCount,
+                        timeoutMillis);
+    }
+
+    private static MapPatch patch(SplittableGenerator random) {
+        Siblings base = siblings(random);
+        return new MapPatch(base.context(), Siblings.dotsOf(base.values()), siblings(random));
     }
 
     private static SiblingsDelta delta(Siblings siblings, SplittableGenerator random) {

@@ -35,6 +35,7 @@ import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
+import coterie.storage.version.MapPatch;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
@@ -113,6 +114,15 @@ class MessageLayoutTest {
                         3,
                         2_000),
                 "0b" + HEADER + KEY_BYTES + "03" + "000007d0" + "0101" + SIBLINGS_BYTES);
+        assertLayout(
+                new WriteRequest.ReplicatePatch(
+                        ID,
+                        EPOCH,
+                        KEY,
+                        new MapPatch(CausalContext.EMPTY, List.of(), SIBLINGS),
+                        3,
+                        2_000),
+                "0f" + HEADER + KEY_BYTES + "03" + "000007d0" + "000000" + "00" + SIBLINGS_BYTES);
     }
 
     @Test

@@ -1,0 +1,49 @@
+package coterie.storage.map;
+
+import coterie.storage.version.Sibling;
+import coterie.storage.version.Siblings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One entry of a counter.
+ *
+ * @param entry the entry, or null if it is a block
+ * @param ids its increments with request ids, or null if it has none
+ */
+record Subtotal(Sibling sibling, @Nullable MapEntry entry, @Nullable IdBlock ids) {
+
+    /** The subtotals of each counter, sorted by dot. */
+    static Map<String, List<Subtotal>> byField(Siblings siblings) {
+        Map<String, List<Subtotal>> byField = new TreeMap<>();
+        for (Sibling sibling : siblings.values()) {
+            if (sibling.value().isCounterTotal()) {
+                Subtotal total = of(sibling);
+                byField.computeIfAbsent(total.field(), _ -> new ArrayList<>()).add(total);
+            }
+        }
+        return byField;
+    }
+
+    private static Subtotal of(Sibling sibling) {
+        MapEntry entry = MapEntry.of(sibling);
+        if (entry == null || !entry.hasRequestId()) {
+            return new Subtotal(sibling, entry, IdBlock.of(sibling));
+        }
+        IdBlock.IdHash id = IdBlock.IdHash.of(entry.text());
+        return new Subtotal(
+                sibling, entry, IdBlock.empty(entry.field()).plus(id, entry.total().longValue()));
+    }
+
+    boolean isBlock() {
+        return entry == null;
+    }
+
+    private String field() {
+        return entry != null ? entry.field() : Objects.requireNonNull(ids).field();
+    }
+}

@@ -1,0 +1,54 @@
+package coterie.storage.version;
+
+import java.util.List;
+
+/**
+ * The number and size of a map's entries, without tombstones.
+ *
+ * @param totals the entries that belong to counters, with or without request ids
+ * @param idEntries the entries that hold request ids
+ * @param idBytes the size of those entries
+ */
+public record EntryCounts(int entries, long bytes, int totals, int idEntries, long idBytes) {
+
+    /** Takes constant time for {@link PackedEntries}. */
+    public static EntryCounts of(List<Sibling> siblings) {
+        if (siblings instanceof PackedEntries packed) {
+            return packed.counts();
+        }
+        int entries = 0;
+        long bytes = 0;
+        int totals = 0;
+        int idEntries = 0;
+        long idBytes = 0;
+        for (int i = 0; i < siblings.size(); i++) {
+            Value value = siblings.get(i).value();
+            if (value.isMapEntry()) {
+                entries++;
+                bytes += value.sizeBytes();
+                totals += value.isCounterTotal() ? 1 : 0;
+            }
+            if (EntryLayout.holdsRequestIds(value)) {
+                idEntries++;
+                idBytes += value.sizeBytes();
+            }
+        }
+        return new EntryCounts(entries, bytes, totals, idEntries, idBytes);
+    }
+
+    static EntryCounts sum(EntryChunk[] chunks) {
+        int entries = 0;
+        long bytes = 0;
+        int totals = 0;
+        int idEntries = 0;
+        long idBytes = 0;
+        for (EntryChunk chunk : chunks) {
+            entries += chunk.counts.entries;
+            bytes += chunk.counts.bytes;
+            totals += chunk.counts.totals;
+            idEntries += chunk.counts.idEntries;
+            idBytes += chunk.counts.idBytes;
+        }
+        return new EntryCounts(entries, bytes, totals, idEntries, idBytes);
+    }
+}

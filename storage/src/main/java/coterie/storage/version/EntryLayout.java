@@ -1,0 +1,101 @@
+package coterie.storage.version;
+
+/**
+ * Inspects an encoded map entry without decoding it. An entry begins with a varint revision, a kind
+ * byte and a field name. In a counter's entry, the request id follows.
+ */
+public final class EntryLayout {
+
+    /** The kind of an entry that holds several increments with their request ids. */
+    public static final int ID_BLOCK = 4;
+
+    /** Stands in for the {@link #identityHash} of a tombstone. */
+    public static final int TOMBSTONE_HASH = 0;
+
+    private static final int COUNTER = 0;
+    private static final int SET = 1;
+    private static final int FIELD_MASK = 0xFFFF_0000;
+    private static final int HASH_MULTIPLIER = 0x9E37_79B1;
+
+    private EntryLayout() {}
+
+    /** Whether the other methods can read these bytes. */
+    static boolean isWellFormed(byte[] entry) {
+        return identityEnd(entry) <= entry.length;
+    }
+
+    public static boolean isIdBlock(byte[] entry) {
+        return kind(entry) == ID_BLOCK;
+    }
+
+    static boolean isCounterTotal(byte[] entry) {
+        return kind(entry) == COUNTER || isIdBlock(entry);
+    }
+
+    /** Whether the value is an increment with a request id, or a block of them. */
+    public static boolean holdsRequestIds(Value value) {
+        return value.isCounterTotal()
+                && value instanceof Content content
+                && (isIdBlock(content.bytes())
+                        || byteAt(content.bytes(), fieldEnd(content.bytes())) != 0);
+    }
+
+    /**
+     * A hash of the kind, the field, and the set element or request id. It only narrows a search,
+     * so a collision costs no more than decoding an entry.
+     */
+    public static int identityHash(byte[] entry) {
+        int kindOffset = varintEnd(entry, 0);
+        return fieldPart(hash(entry, kindOffset + 1, fieldEnd(entry)))
+                | hash(entry, kindOffset, identityEnd(entry)) >>> Short.SIZE;
+    }
+
+    /** The part of an {@link #identityHash} that all entries of a field share. */
+    public static int fieldPart(int identityHash) {
+        return identityHash & FIELD_MASK;
+    }
+
+    private static int hash(byte[] bytes, int from, int to) {
+        int hash = 0;
+        for (int i = from; i < to; i++) {
+            hash = (hash + bytes[i]) * HASH_MULTIPLIER;
+        }
+        return hash;
+    }
+
+    private static int kind(byte[] entry) {
+        return byteAt(entry, varintEnd(entry, 0));
+    }
+
+    private static int fieldEnd(byte[] entry) {
+        return textEnd(entry, varintEnd(entry, 0) + 1);
+    }
+
+    private static int identityEnd(byte[] entry) {
+        return switch (kind(entry)) {
+            case COUNTER -> textEnd(entry, fieldEnd(entry));
+            case SET -> Math.max(fieldEnd(entry), entry.length);
+            default -> fieldEnd(entry);
+        };
+    }
+
+    /** The length of a name or a request id has at most two bytes. */
+    private static int textEnd(byte[] entry, int offset) {
+        int first = byteAt(entry, offset);
+        return first >= 0
+                ? offset + 1 + first
+                : offset + 2 + (first & 0x7F) + ((byteAt(entry, offset + 1) & 0xFF) << 7);
+    }
+
+    private static int varintEnd(byte[] entry, int offset) {
+        int last = offset;
+        while (byteAt(entry, last) < 0) {
+            last++;
+        }
+        return last + 1;
+    }
+
+    private static int byteAt(byte[] entry, int offset) {
+        return offset < entry.length ? entry[offset] : 0;
+    }
+}
