@@ -66,6 +66,18 @@ public record KeyRange(
         return Arrays.copyOf(key, key.length + 1);
     }
 
+    /** The greatest byte string that is less than the key, and no longer than a key can be. */
+    public static byte[] predecessor(byte[] key) {
+        int last = key.length - 1;
+        if (key[last] == 0) {
+            return Arrays.copyOf(key, last);
+        }
+        byte[] previous = Arrays.copyOf(key, Key.MAX_KEY_BYTES);
+        previous[last]--;
+        Arrays.fill(previous, key.length, previous.length, (byte) 0xFF);
+        return previous;
+    }
+
     /** Returns the rest of the range after this key, in the direction of reading. */
     public KeyRange after(byte[] key) {
         return new KeyRange(

@@ -3,6 +3,7 @@ package coterie.storage;
 import coterie.ring.PartitionId;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,5 +44,15 @@ public record Listing(
     /** Whether a reader would find the key. */
     public boolean isLive(Siblings siblings) {
         return !siblings.visibleAt(nowMillis, lastWriteWins).isAbsent();
+    }
+
+    /** The keys to list. Bounds longer than any key are truncated, which selects the same keys. */
+    public KeyRange keyRange() {
+        byte[] from = after == null ? null : truncate(KeyRange.successor(after));
+        return new KeyRange(bucket, partition, truncate(prefix), from, null, false);
+    }
+
+    private static byte[] truncate(byte[] bound) {
+        return Arrays.copyOf(bound, Math.min(bound.length, KeyRange.MAX_BOUND_BYTES));
     }
 }

@@ -9,13 +9,15 @@ import coterie.ring.Key;
  *
  * @param keys the keys to list
  * @param maxBytes the size at which the page ends
+ * @param maxRunKeys see {@link RangeScan#maxRunKeys}
  */
-public record RegisterListing(Listing keys, long maxBytes)
+public record RegisterListing(
+        Listing keys, long maxBytes, int maxRunKeys, RegisterTombstones tombstones)
         implements TableScan<RegisterListing.Result> {
 
     /**
-     * A page of rows, together with the row of state that the whole partition shares. Both come
-     * from the same snapshot.
+     * A page of rows, together with the row of state that the whole partition shares. That row is
+     * no newer than the others.
      */
-    public record Result(RegisterRow partitionRow, Page<RegisterRowScan.Entry, Key> page) {}
+    public record Result(RegisterRow partitionRow, Page<RangeEntry<RegisterRow>, Key> page) {}
 }

@@ -28,6 +28,11 @@ public record Stamp(long high, long middle, long low) implements Comparable<Stam
         return new Stamp(digest.high(), digest.low(), 0);
     }
 
+    /** Returns a digest of the key with this stamp, which can be added to those of other keys. */
+    public VersionDigest digest(Key key) {
+        return equals(NONE) ? VersionDigest.NONE : VersionDigest.ofNumbers(key, high, middle, low);
+    }
+
     @Override
     public int compareTo(Stamp other) {
         return ORDER.compare(this, other);

@@ -29,7 +29,7 @@ public final class EngineProbe {
 
     private final EngineHarness harness;
 
-    EngineProbe(EngineHarness harness) {
+    public EngineProbe(EngineHarness harness) {
         this.harness = harness;
     }
 
@@ -42,11 +42,11 @@ public final class EngineProbe {
         return new Content("text/plain", text.getBytes(StandardCharsets.UTF_8));
     }
 
-    static CoordinatedWrite write(@Nullable CausalContext context, String text) {
+    public static CoordinatedWrite write(@Nullable CausalContext context, String text) {
         return new CoordinatedWrite(context, value(text), 1_000, 3, LIMITS);
     }
 
-    static CoordinatedWrite delete() {
+    public static CoordinatedWrite delete() {
         return new CoordinatedWrite(null, Tombstone.TOMBSTONE, 2_000, 3, LIMITS);
     }
 
@@ -137,7 +137,7 @@ public final class EngineProbe {
                 maxRecords, null, (Key after) -> new TombstoneScan(partition, after, maxRecords));
     }
 
-    UpdateOutcome update(Key key, Update update) {
+    public UpdateOutcome update(Key key, Update update) {
         return awaitOutcome(send(key, update));
     }
 
@@ -147,7 +147,7 @@ public final class EngineProbe {
     }
 
     /** Runs the update, and returns the record that it stored. */
-    StoredRecord store(Key key, Update update) {
+    public StoredRecord store(Key key, Update update) {
         return awaitStored(send(key, update));
     }
 
@@ -176,7 +176,7 @@ public final class EngineProbe {
         return read(key).siblings();
     }
 
-    <P> P scan(TableScan<P> scan) {
+    public <P> P scan(TableScan<P> scan) {
         List<P> results = new ArrayList<>();
         harness.engine().scan(scan, results::add);
         harness.runUntil(() -> !results.isEmpty());

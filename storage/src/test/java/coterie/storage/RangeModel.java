@@ -84,9 +84,13 @@ final class RangeModel {
                                         engineProbe
                                                 .scan(
                                                         new RangeScan.OfRegisters(
-                                                                remainingRange, maxRows, maxBytes))
+                                                                remainingRange,
+                                                                maxRows,
+                                                                maxBytes,
+                                                                DeletedRun.DISABLED,
+                                                                RegisterRowProbe.TOMBSTONES))
                                                 .page()))
-                .map(entry -> Map.entry(entry.key(), RegisterRowProbe.text(entry.row())))
+                .map(entry -> Map.entry(entry.key(), RegisterRowProbe.text(valueOf(entry))))
                 .isEqualTo(within(range, registers));
         assertThat(
                         readAllPages(
@@ -95,8 +99,11 @@ final class RangeModel {
                                 remainingRange ->
                                         engineProbe.scan(
                                                 new RangeScan.OfRecords(
-                                                        remainingRange, maxRows, maxBytes))))
-                .map(entry -> Map.entry(entry.key(), entry.lookup().siblings()))
+                                                        remainingRange,
+                                                        maxRows,
+                                                        maxBytes,
+                                                        DeletedRun.DISABLED))))
+                .map(entry -> Map.entry(entry.key(), valueOf(entry).siblings()))
                 .isEqualTo(within(range, records));
     }
 
@@ -130,5 +137,9 @@ final class RangeModel {
                 && (range.from() == null || Arrays.compareUnsigned(key.bytes(), range.from()) >= 0)
                 && (range.before() == null
                         || Arrays.compareUnsigned(key.bytes(), range.before()) < 0);
+    }
+
+    static <V> V valueOf(RangeEntry<V> entry) {
+        return ((RangeEntry.Stored<V>) entry).value();
     }
 }

@@ -241,8 +241,8 @@ public abstract class RegisterRowContract {
         probe.update(PARTITION, put(KEYS.get(1), "v"));
         byte[] prefix = KEYS.get(1).bytes();
         Listing keys = new Listing(PARTITION, KEY.bucket(), prefix, bytes("a"), 9);
-        assertThat(probe.scan(new RegisterListing(keys, 1 << 20)).page().entries())
-                .extracting(RegisterRowScan.Entry::key)
+        assertThat(probe.list(keys, 1 << 20).page().entries())
+                .extracting(RangeEntry::key)
                 .containsExactly(KEYS.get(1));
     }
 
@@ -273,15 +273,15 @@ public abstract class RegisterRowContract {
         KEYS.forEach(key -> probe.update(PARTITION, put(key, "value of " + name(key))));
         Listing keys = new Listing(PARTITION, KEY.bucket(), new byte[0], null, KEYS.size());
 
-        RegisterListing.Result fullPage = probe.scan(new RegisterListing(keys, 1 << 20));
+        RegisterListing.Result fullPage = probe.list(keys, 1 << 20);
         assertThat(text(fullPage.partitionRow())).isEqualTo("partition state");
         assertThat(fullPage.page().entries())
-                .extracting(entry -> text(entry.row()))
+                .extracting(entry -> text(RangeModel.valueOf(entry)))
                 .containsExactlyElementsOf(
                         KEYS.stream().map(key -> "value of " + name(key)).toList());
         assertThat(fullPage.page().resumeAfter()).isNull();
 
-        RegisterListing.Result smallPage = probe.scan(new RegisterListing(keys, 1));
+        RegisterListing.Result smallPage = probe.list(keys, 1);
         assertThat(smallPage.page().entries()).hasSize(1);
         assertThat(smallPage.page().resumeAfter()).isEqualTo(KEYS.getFirst());
     }

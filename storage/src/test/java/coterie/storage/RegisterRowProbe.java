@@ -20,6 +20,22 @@ public final class RegisterRowProbe {
     public static final String MISSING = "(missing)";
     public static final String CORRUPT = "(corrupt)";
 
+    /** Treats a row as a tombstone if its text begins with "deleted". */
+    public static final RegisterTombstones TOMBSTONES =
+            new RegisterTombstones() {
+                @Override
+                public long generation(RegisterRow partitionRow) {
+                    return 0;
+                }
+
+                @Override
+                public @Nullable Stamp stampIfDeleted(long generation, RegisterRow.Present row) {
+                    return text(row).startsWith("deleted")
+                            ? new Stamp(1, 1, text(row).hashCode())
+                            : null;
+                }
+            };
+
     private final EngineHarness harness;
 
     public RegisterRowProbe(EngineHarness harness) {
@@ -133,14 +149,17 @@ public final class RegisterRowProbe {
                         (Key after) -> new RegisterRowScan(partition, after, maxRows, maxBytes));
     }
 
+    RegisterListing.Result list(Listing keys, long maxBytes) {
+        return scan(new RegisterListing(keys, maxBytes, DeletedRun.UNLIMITED, TOMBSTONES));
+    }
+
     /** Returns the partition's listed keys with the bucket and prefix, reading page by page. */
     public List<String> listAll(PartitionId partition, String bucket, String prefix, int limit) {
         List<String> keys = new ArrayList<>();
         byte[] after = null;
         do {
             Listing listing = new Listing(partition, bucket, bytes(prefix), after, limit);
-            Page<RegisterRowScan.Entry, Key> page =
-                    scan(new RegisterListing(listing, 1 << 20)).page();
+            Page<RangeEntry<RegisterRow>, Key> page = list(listing, 1 << 20).page();
             assertThat(page.entries()).hasSizeLessThanOrEqualTo(limit);
             page.entries()
                     .forEach(entry -> keys.add(text(new RegisterRow.Present(entry.key().bytes()))));

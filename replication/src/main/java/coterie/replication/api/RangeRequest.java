@@ -32,7 +32,9 @@ public record RangeRequest(
     public static final int MAX_LIMIT = 1_000;
     public static final int MAX_BYTES = 4 << 20;
 
-    /** A page ends after this many deleted keys. */
+    /**
+     * A page ends after this many deleted keys. A run on which the replicas agree counts as one.
+     */
     public static final int MAX_DELETED_KEYS_PER_PAGE = 10_000;
 
     /** Validates on the caller's thread, because an exception in a shard ends the process. */

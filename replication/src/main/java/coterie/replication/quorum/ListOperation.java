@@ -18,6 +18,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;
+import coterie.storage.KeyRange;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -35,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A partition has one stream for each replica that the request requires. A key on any of them is
  * listed, so a listing misses nothing that a read of as many replicas would find. If keys have
- * Paxos ballots, the highest ballot decides whether a key exists.
+ * Paxos ballots, the highest ballot decides whether a key exists. Replicas omit the ballots of
+ * deleted keys until another replica lists such a key.
  *
  * @param <R> a replica's reply
  */
@@ -101,6 +103,10 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
     /** One replica's remaining keys of a partition, with one page buffered. */
     private final class ReplicaKeyStream implements PendingCalls.ReplyHandler<R> {
         private final PartitionReplicas replicas;
+
+        /** All streams of the partition, including this one. */
+        private final List<ReplicaKeyStream> partitionStreams;
+
         private final int generation = currentGeneration;
         private final Deque<Listed.Entry> page = new ArrayDeque<>();
         private @Nullable NodeId replica;
@@ -108,8 +114,15 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
         private byte @Nullable [] resumeAfter;
         private int limit = pageLimit;
         private boolean exhausted;
+        private boolean withRuns = true;
+        private int expansionLimit = MIN_PAGE_KEYS;
+        private boolean hasReplacedLaggingReplica;
 
-        ReplicaKeyStream(PartitionReplicas replicas, byte @Nullable [] after) {
+        ReplicaKeyStream(
+                PartitionReplicas replicas,
+                List<ReplicaKeyStream> partitionStreams,
+                byte @Nullable [] after) {
+            this.partitionStreams = partitionStreams;
             this.replicas = replicas;
             this.resumeAfter = after;
         }
@@ -133,6 +146,45 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
                 }
                 abandonReplica(node, ReplicaState.UNREACHABLE);
             }
+        }
+
+        /** Whether the stream is in a run of deleted keys, whose ballots it does not know. */
+        boolean isInRun() {
+            return withRuns && !page.isEmpty() && page.getFirst().isEndOfRun();
+        }
+
+        /** Fetches the keys of the current run separately, starting at this key. */
+        void expandRunFrom(byte[] key) {
+            mergeQueue.remove(this);
+            withRuns = false;
+            expansionLimit = Math.min(2 * expansionLimit, ListRequest.MAX_LIMIT);
+            restartAfter(KeyRange.predecessor(key));
+        }
+
+        /**
+         * Continues on another replica if possible, because this one may have missed many deletes.
+         */
+        boolean tryReplaceLaggingReplica(byte[] after) {
+            NodeId next = replicas.candidates.peek();
+            if (hasReplacedLaggingReplica
+                    || replica == null
+                    || next == null
+                    || !shard().isResponsive(next)) {
+                return false;
+            }
+            hasReplacedLaggingReplica = true;
+            replicas.candidates.add(replica);
+            replica = null;
+            restartAfter(after);
+            return true;
+        }
+
+        private void restartAfter(byte[] key) {
+            page.clear();
+            resumeAfter = key;
+            exhausted = false;
+            streamsAwaitingPage++;
+            fetch();
         }
 
         private boolean isAwaitingPage() {
@@ -165,7 +217,8 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
                             request.bucket(),
                             request.prefix(),
                             resumeAfter,
-                            limit));
+                            withRuns ? limit : expansionLimit),
+                    withRuns);
         }
 
         @Override
@@ -264,6 +317,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
         QuorumSpec quorum = source.quorum();
         List<ReplicaKeyStream> opened = new ArrayList<>();
         for (PartitionId partition : partitions) {
+            List<ReplicaKeyStream> partitionStreams = new ArrayList<>();
             for (PreferenceList list : source.preferenceLists(partition)) {
                 PartitionReplicas replicas =
                         new PartitionReplicas(
@@ -271,9 +325,11 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
                                 new ArrayDeque<>(shard().rankByLatency(list.primaries())),
                                 Round.of(List.of(list), quorum));
                 for (int i = 0; i < quorum.resolve(list.n()).required(); i++) {
-                    opened.add(new ReplicaKeyStream(replicas, lastMergedKey));
+                    partitionStreams.add(
+                            new ReplicaKeyStream(replicas, partitionStreams, lastMergedKey));
                 }
             }
+            opened.addAll(partitionStreams);
         }
         mergeQueue.clear();
         streamsAwaitingPage = opened.size();
@@ -288,13 +344,17 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
      */
     private void mergeStreams() {
         while (streamsAwaitingPage == 0 && !hasEnded()) {
-            ReplicaKeyStream smallest = mergeQueue.poll();
+            ReplicaKeyStream smallest = mergeQueue.peek();
             if (smallest == null) {
                 finish(new ListOutcome.Listed(List.copyOf(listedKeys), null));
                 return;
             }
-            Listed.Entry entry = smallest.page.removeFirst();
+            Listed.Entry entry = smallest.page.getFirst();
             boolean isListed = entry.isPresent() && !Arrays.equals(entry.key(), lastMergedKey);
+            if (isListed && expandRunThatMayContain(entry.key(), smallest.partitionStreams)) {
+                return;
+            }
+            mergeQueue.remove().page.removeFirst();
             if (isListed && listedKeys.size() == request.limit()) {
                 finish(new ListOutcome.Listed(List.copyOf(listedKeys), listedKeys.getLast()));
                 return;
@@ -303,13 +363,32 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
             if (isListed) {
                 listedKeys.add(lastMergedKey);
             }
+            boolean hasMissedDelete =
+                    entry.isPresent()
+                            && (listedKeys.isEmpty()
+                                    || !Arrays.equals(entry.key(), listedKeys.getLast()));
+            if (hasMissedDelete && smallest.tryReplaceLaggingReplica(entry.key())) {
+                return;
+            }
             if (!smallest.page.isEmpty()) {
                 mergeQueue.add(smallest);
             } else if (!smallest.exhausted) {
                 streamsAwaitingPage++;
+                smallest.withRuns = true;
                 smallest.fetch();
             }
         }
+    }
+
+    /** Returns whether the merge must wait, because a run may hide a newer delete of the key. */
+    private boolean expandRunThatMayContain(byte[] key, List<ReplicaKeyStream> partitionStreams) {
+        for (ReplicaKeyStream stream : partitionStreams) {
+            if (stream.isInRun()) {
+                stream.expandRunFrom(key);
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Builds the failure for a partition that has run out of replicas or timed out. */

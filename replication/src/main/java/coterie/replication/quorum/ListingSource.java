@@ -23,8 +23,12 @@ public interface ListingSource<R extends PeerReply> {
     /** The preference lists that a listing of the partition currently uses. */
     List<PreferenceList> preferenceLists(PartitionId partition);
 
-    /** Builds the request for a replica's next page of keys. */
-    PeerRequest<R> pageRequest(PeerRequest.ListKeys keys);
+    /**
+     * Builds the request for a replica's next page of keys.
+     *
+     * @param withRuns whether the replica may combine consecutive deleted keys into one entry
+     */
+    PeerRequest<R> pageRequest(PeerRequest.ListKeys keys, boolean withRuns);
 
     /** Converts a reply, or returns null if the reply must not count towards the quorum. */
     @Nullable Page toPage(R reply);

@@ -27,7 +27,7 @@ record OrdinaryKeyListingSource(
     }
 
     @Override
-    public PeerRequest<PeerReply.Keys> pageRequest(PeerRequest.ListKeys keys) {
+    public PeerRequest<PeerReply.Keys> pageRequest(PeerRequest.ListKeys keys, boolean withRuns) {
         return keys;
     }
 

@@ -42,14 +42,21 @@ record OrdinaryKeyRangeSource(
         return List.of(shard.rings().readPreferenceList(partition, quorum.n()));
     }
 
+    /** During a ring change, a read may have to write back to the other ring's replicas. */
+    @Override
+    public boolean isAgreementSufficient(PartitionId partition) {
+        return shard.rings()
+                        .topology()
+                        .writePreferenceLists(partition, quorum.maxReplicaCount())
+                        .size()
+                == 1;
+    }
+
     @Override
     public RangeOutcome.@Nullable Entry resolveUnanimous(
             Key key, RangeRow row, QuorumReceipt receipt) {
         Siblings siblings = row.siblings();
-        // During a ring change, a read may have to write back to the other ring's replicas.
-        return siblings == null
-                        || shard.rings().writePreferenceLists(key, quorum.maxReplicaCount()).size()
-                                > 1
+        return siblings == null || !isAgreementSufficient(shard.rings().partitionOf(key))
                 ? null
                 : entry(key, new ReadOutcome.Read(siblings, receipt));
     }

@@ -12,7 +12,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +33,8 @@ public final class RangeOperation extends Operation<RangeOutcome> {
     private final RangeSource source;
     private final List<RangeOutcome.Entry> entries = new ArrayList<>();
     private final Deque<PendingKey> pending = new ArrayDeque<>();
+    private RunSearch search = RunSearch.INITIAL;
+    private byte @Nullable [] lastKey;
     private boolean hasMore;
     private long pageBytes;
     private long fetchedBytes;
@@ -68,24 +69,30 @@ public final class RangeOperation extends Operation<RangeOutcome> {
         // Requests one extra row for each deleted key so far, which doubles the page size with each
         // fetch during a run of deleted keys.
         int rows =
-                Math.min(request.limit() - entries.size() + deletedKeyCount, RangeFetch.MAX_ROWS);
+                Math.min(
+                        request.limit() - entries.size() + deletedKeyCount + search.extraRows(),
+                        RangeFetch.MAX_ROWS);
         int bytes =
                 Math.clamp(
                         2 * (request.maxBytes() - pageBytes),
                         MIN_FETCH_BYTES,
                         RangeFetch.MAX_BYTES);
         RangeRequest page = new RangeRequest(keys, rows, bytes, null, remainingNanos());
-        new RangeQuorumRead(shard(), source, page, this::onPageFetched, this::finish).start();
+        new RangeQuorumRead(shard(), source, page, search, this::onPageFetched, this::finish)
+                .start();
     }
 
     private void onPageFetched(RangeQuorumRead.ComparedPage page) {
         hasMore = page.hasMore();
+        search = page.nextSearch();
         for (RangeQuorumRead.Candidate candidate : page.candidates()) {
             PendingKey next = new PendingKey(candidate.key());
             RangeRow row = candidate.unanimousRow();
-            resolve(
-                    next,
-                    row == null ? null : source.resolveUnanimous(next.key, row, page.receipt()));
+            if (row != null && row.deletedRun() != null) {
+                resolve(next, new RangeOutcome.Entry(next.key, null, null));
+            } else if (row != null) {
+                resolve(next, source.resolveUnanimous(next.key, row, page.receipt()));
+            }
             pending.add(next);
         }
         fillPage();
@@ -98,7 +105,6 @@ public final class RangeOperation extends Operation<RangeOutcome> {
 
     private void fillPage() {
         reserveMemory(fetchedBytes);
-        byte[] lastKey = null;
         while (!pending.isEmpty() && !isFull()) {
             RangeOutcome.Entry entry = pending.getFirst().entry;
             if (entry == null) {
@@ -118,7 +124,7 @@ public final class RangeOperation extends Operation<RangeOutcome> {
             // A short page makes progress where a full one would time out on every attempt.
             finish(new RangeOutcome.Page(entries, lastKey));
         } else if (pending.isEmpty()) {
-            fetch(request.keyRange().after(Objects.requireNonNull(lastKey)));
+            fetch(lastKey == null ? request.keyRange() : request.keyRange().after(lastKey));
         } else {
             readUnresolvedKeys();
         }

@@ -4,6 +4,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.RangeRequest;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.PendingCalls;
@@ -16,6 +17,7 @@ import coterie.replication.transport.message.RangeRow;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
+import coterie.storage.DeletedRun;
 import coterie.storage.KeyRange;
 import coterie.storage.Stamp;
 import java.util.ArrayDeque;
@@ -24,6 +26,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -32,6 +35,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Fetches the first keys of a range from a quorum of replicas in one epoch, and compares their
  * pages. The nearest replica sends values, and the others only version stamps.
+ *
+ * <p>Runs of deleted keys are compared by their digests. They cannot simply be omitted: a delete
+ * that only one replica has must be written back before the key is reported as absent.
  */
 final class RangeQuorumRead extends Operation<Failure>
         implements PendingCalls.ReplyHandler<RangePage> {
@@ -46,29 +52,44 @@ final class RangeQuorumRead extends Operation<Failure>
     private final KeyRange keys;
     private final int maxRows;
     private final int maxBytes;
+    private final RunSearch search;
+    private final int maxRunKeys;
     private final Consumer<ComparedPage> onCompared;
     private final Deque<NodeId> uncontacted;
     private final Set<NodeId> nodesQueriedForValues = new TreeSet<>();
 
     /** Pages with values come first. Every quorum includes at least one such page. */
-    private final List<RangePage> pages = new ArrayList<>();
+    private final List<PageCursor> pages = new ArrayList<>();
 
     private Round round;
     private int pendingRetries;
 
-    /** A key on any page, with its row if all pages have the same stamp for it. */
+    /** The rows of a replica's page that have not been compared yet. */
+    private record PageCursor(NodeId replica, Deque<RangeRow> rows, boolean hasMore) {
+
+        RunSearch.Head head() {
+            return new RunSearch.Head(replica, rows.peek(), hasMore && rows.size() == 1);
+        }
+    }
+
+    /** A key on any page, with its row if all pages have the same stamp or run for it. */
     record Candidate(Key key, @Nullable RangeRow unanimousRow) {}
 
     /**
      * The keys up to the end of the shortest page. Later keys cannot be compared, because one
-     * replica has not sent them.
+     * replica has not sent them. A differing run also ends the comparison.
      */
-    record ComparedPage(List<Candidate> candidates, boolean hasMore, QuorumReceipt receipt) {}
+    record ComparedPage(
+            List<Candidate> candidates,
+            boolean hasMore,
+            QuorumReceipt receipt,
+            RunSearch nextSearch) {}
 
     RangeQuorumRead(
             ShardContext shard,
             RangeSource source,
             RangeRequest page,
+            RunSearch search,
             Consumer<ComparedPage> onCompared,
             Consumer<Failure> onFailure) {
         super(shard, page.timeoutNanos(), onFailure);
@@ -78,7 +99,18 @@ final class RangeQuorumRead extends Operation<Failure>
         this.maxBytes = page.maxBytes();
         this.onCompared = onCompared;
         this.round = Round.of(source.preferenceLists(keys.partition()), source.quorum());
-        this.uncontacted = new ArrayDeque<>(shard.rankByLatency(round.primaries()));
+        this.search = search;
+        boolean canUseRuns =
+                shard.rings().metadata().supports(ClusterVersion.V0_4)
+                        && source.isAgreementSufficient(keys.partition());
+        this.maxRunKeys = canUseRuns ? search.maxRunKeys() : DeletedRun.DISABLED;
+        List<NodeId> ranked = new ArrayList<>(shard.rankByLatency(round.primaries()));
+        if (search.laggingReplica() != null) {
+            ranked.sort(
+                    Comparator.comparing((NodeId node) -> !shard.isResponsive(node))
+                            .thenComparing(node -> node.equals(search.laggingReplica())));
+        }
+        this.uncontacted = new ArrayDeque<>(ranked);
     }
 
     void start() {
@@ -125,7 +157,8 @@ final class RangeQuorumRead extends Operation<Failure>
                         maxRows,
                         maxBytes,
                         round.maxReplicaCount(),
-                        round.quorum().required()));
+                        round.quorum().required(),
+                        maxRunKeys));
     }
 
     @Override
@@ -140,7 +173,9 @@ final class RangeQuorumRead extends Operation<Failure>
             finish(Failure.Overloaded.OVERLOADED);
             return;
         }
-        pages.add(nodesQueriedForValues.contains(from) ? 0 : pages.size(), page);
+        pages.add(
+                nodesQueriedForValues.contains(from) ? 0 : pages.size(),
+                new PageCursor(from, new ArrayDeque<>(page.rows()), page.hasMore()));
         round = round.withState(from, ReplicaState.OK);
         if (round.progress() != QuorumProgress.MET) {
             return;
@@ -157,37 +192,52 @@ final class RangeQuorumRead extends Operation<Failure>
     private ComparedPage compare() {
         Comparator<byte[]> order = KeyRange.order(keys.reverse());
         List<Candidate> candidates = new ArrayList<>();
-        int[] cursors = new int[pages.size()];
+        QuorumReceipt receipt = round.receipt(shard().self(), shard().epoch());
         while (true) {
             RangeRow nextRow = null;
             boolean isTruncated = false;
-            for (int i = 0; i < cursors.length; i++) {
-                List<RangeRow> rows = pages.get(i).rows();
-                if (cursors[i] == rows.size()) {
-                    isTruncated |= pages.get(i).hasMore();
-                } else if (nextRow == null
-                        || order.compare(rows.get(cursors[i]).key(), nextRow.key()) < 0) {
-                    nextRow = rows.get(cursors[i]);
+            boolean isAtRun = false;
+            for (PageCursor page : pages) {
+                RangeRow row = page.rows().peek();
+                if (row == null) {
+                    isTruncated |= page.hasMore();
+                    continue;
+                }
+                isAtRun |= row.deletedRun() != null;
+                if (nextRow == null || order.compare(row.key(), nextRow.key()) < 0) {
+                    nextRow = row;
                 }
             }
             if (nextRow == null || isTruncated) {
-                return new ComparedPage(
-                        candidates, isTruncated, round.receipt(shard().self(), shard().epoch()));
+                return new ComparedPage(candidates, isTruncated, receipt, search.afterAgreement());
             }
-            int matchingPages = 0;
-            for (int i = 0; i < cursors.length; i++) {
-                List<RangeRow> rows = pages.get(i).rows();
-                if (cursors[i] < rows.size()
-                        && Arrays.equals(rows.get(cursors[i]).key(), nextRow.key())) {
-                    Stamp stamp = rows.get(cursors[i]++).stamp();
-                    matchingPages += stamp != null && stamp.equals(nextRow.stamp()) ? 1 : 0;
+            if (isAtRun) {
+                List<RunSearch.Head> heads = pages.stream().map(PageCursor::head).toList();
+                DeletedRun run = nextRow.deletedRun();
+                if (!heads.stream().allMatch(head -> Objects.equals(head.run(), run))) {
+                    return new ComparedPage(
+                            candidates, true, receipt, search.afterDifference(heads));
                 }
+                pages.forEach(page -> page.rows().remove());
             }
+            boolean isUnanimous = isAtRun || consumeKey(nextRow);
             candidates.add(
                     new Candidate(
-                            Key.of(keys.bucket(), nextRow.key()),
-                            matchingPages == cursors.length ? nextRow : null));
+                            Key.of(keys.bucket(), nextRow.key()), isUnanimous ? nextRow : null));
         }
+    }
+
+    /** Removes the row's key from all pages, and returns whether each had the row's stamp. */
+    private boolean consumeKey(RangeRow expected) {
+        int matchingPages = 0;
+        for (PageCursor page : pages) {
+            RangeRow row = page.rows().peek();
+            if (row != null && Arrays.equals(row.key(), expected.key())) {
+                Stamp stamp = page.rows().remove().stamp();
+                matchingPages += stamp != null && stamp.equals(expected.stamp()) ? 1 : 0;
+            }
+        }
+        return matchingPages == pages.size();
     }
 
     @Override
@@ -224,7 +274,7 @@ final class RangeQuorumRead extends Operation<Failure>
         shard().recordEvent(Event.REPLANNED);
         endWithoutResult();
         RangeRequest retry = new RangeRequest(keys, maxRows, maxBytes, null, remainingNanos());
-        new RangeQuorumRead(shard(), source, retry, onCompared, listener()).start();
+        new RangeQuorumRead(shard(), source, retry, search, onCompared, listener()).start();
     }
 
     @Override

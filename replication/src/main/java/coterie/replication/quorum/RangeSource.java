@@ -26,6 +26,9 @@ public interface RangeSource {
     /** The preference lists that a read of one key would use now. */
     List<PreferenceList> preferenceLists(PartitionId partition);
 
+    /** Whether keys on which a quorum agrees can be returned without individual reads. */
+    boolean isAgreementSufficient(PartitionId partition);
+
     /**
      * Returns the result for a key on which a quorum agrees, or null if the key must still be read
      * individually.

@@ -49,9 +49,24 @@ record StoredRegister(long storedMillis, Register register) {
             Input in = new Input(content);
             return new StoredRegister(in.u64(), RegisterCodec.decodeRegister(in));
         } catch (MalformedException e) {
-            throw new IllegalStateException(
-                    "register row has a valid checksum but cannot be decoded", e);
+            throw undecodable(e);
         }
+    }
+
+    /** Returns null if the register has a value, without the cost of decoding that value. */
+    static @Nullable StoredRegister decodeIfWithoutValue(RegisterRow.Present row) {
+        try {
+            Input in = new Input(row.content());
+            in.skip(Long.BYTES);
+            return RegisterCodec.registerHasValue(in) ? null : decode(row);
+        } catch (MalformedException e) {
+            throw undecodable(e);
+        }
+    }
+
+    private static IllegalStateException undecodable(MalformedException cause) {
+        return new IllegalStateException(
+                "register row has a valid checksum but cannot be decoded", cause);
     }
 
     /**

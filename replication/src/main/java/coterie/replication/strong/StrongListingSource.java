@@ -22,9 +22,11 @@ import coterie.replication.transport.message.RegisterRequest.ListRegisters;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
+import coterie.storage.DeletedRun;
 import coterie.storage.Listing;
+import coterie.storage.RangeEntry;
 import coterie.storage.RegisterListing;
-import coterie.storage.RegisterRowScan;
+import coterie.storage.RegisterRow;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -38,8 +40,8 @@ import org.jspecify.annotations.Nullable;
  * Lists strong keys. The coordinator queries a majority of each set of primaries, and this class
  * also serves those queries on a replica.
  *
- * <p>Replies include deleted keys. A replica that missed a delete still holds the value, and only
- * the tombstone's higher ballot shows that it is gone.
+ * <p>Replies include deleted keys, singly or as runs. A replica that missed a delete still holds
+ * the value, and only the tombstone's higher ballot shows that it is gone.
  *
  * @param reader reads a key of this shard as a client would
  */
@@ -63,8 +65,8 @@ record StrongListingSource(
     }
 
     @Override
-    public PeerRequest<Listed> pageRequest(PeerRequest.ListKeys keys) {
-        return new ListRegisters(keys);
+    public PeerRequest<Listed> pageRequest(PeerRequest.ListKeys keys, boolean withRuns) {
+        return new ListRegisters(keys, withRuns);
     }
 
     @Override
@@ -97,7 +99,11 @@ record StrongListingSource(
                             Math.clamp(keys.limit(), 1, RegisterRequest.MAX_REGISTERS));
             shard.engine()
                     .scan(
-                            new RegisterListing(listing, RegisterRequest.MAX_PAGE_BYTES),
+                            new RegisterListing(
+                                    listing,
+                                    RegisterRequest.MAX_PAGE_BYTES,
+                                    request.withRuns() ? DeletedRun.UNLIMITED : DeletedRun.DISABLED,
+                                    VotedTombstones.INSTANCE),
                             page -> onScanResult(request, page, listener));
         }
     }
@@ -171,8 +177,12 @@ record StrongListingSource(
         }
         List<Listed.Entry> entries = new ArrayList<>(scanResult.page().entries().size());
         long nowMillis = shard.expiryCutoffMillis();
-        for (RegisterRowScan.Entry entry : scanResult.page().entries()) {
-            StoredRegister stored = StoredRegister.decodeIfIntact(entry.row(), partition);
+        for (RangeEntry<RegisterRow> entry : scanResult.page().entries()) {
+            if (!(entry instanceof RangeEntry.Stored<RegisterRow> row)) {
+                entries.add(Listed.Entry.endOfRun(entry.key().bytes()));
+                continue;
+            }
+            StoredRegister stored = StoredRegister.decodeIfIntact(row.value(), partition);
             if (stored == null) {
                 maintenance.scheduleRepair(entry.key());
                 return reject(request, Reason.STORAGE_FAILED);

@@ -19,8 +19,9 @@ import coterie.replication.transport.message.RangeRow;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
+import coterie.storage.RangeEntry;
 import coterie.storage.RegisterListing;
-import coterie.storage.RegisterRowScan;
+import coterie.storage.RegisterRow;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,6 +53,11 @@ record StrongRangeSource(ShardContext shard, StrongListingSource listing) implem
     @Override
     public List<PreferenceList> preferenceLists(PartitionId partition) {
         return listing.preferenceLists(partition);
+    }
+
+    @Override
+    public boolean isAgreementSufficient(PartitionId partition) {
+        return true;
     }
 
     @Override
@@ -102,7 +108,7 @@ record StrongRangeSource(ShardContext shard, StrongListingSource listing) implem
         }
         shard.engine()
                 .scan(
-                        request.fetch().registerScan(),
+                        request.fetch().registerScan(VotedTombstones.INSTANCE),
                         scanResult -> listener.accept(buildReply(request, scanResult)));
     }
 
@@ -127,12 +133,13 @@ record StrongRangeSource(ShardContext shard, StrongListingSource listing) implem
             return new PeerReply.Refused(request.id(), shard.epoch(), Reason.NOT_READY);
         }
         List<RangeRow> rows = new ArrayList<>(scanResult.page().entries().size());
-        for (RegisterRowScan.Entry entry : scanResult.page().entries()) {
+        boolean withValues = request.fetch().withValues();
+        for (RangeEntry<RegisterRow> entry : scanResult.page().entries()) {
             rows.add(
-                    toRangeRow(
-                            entry.key(),
-                            acceptors.load(partition, entry.row()),
-                            request.fetch().withValues()));
+                    RangeRow.of(
+                            entry,
+                            (key, row) ->
+                                    toRangeRow(key, acceptors.load(partition, row), withValues)));
         }
         return new PeerReply.RangePage(
                 request.id(), shard.epoch(), rows, scanResult.page().resumeAfter() != null, true);

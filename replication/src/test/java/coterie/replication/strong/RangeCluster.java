@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.LeaseMetadata;
 import coterie.replication.strong.register.AcceptorRequest;
@@ -65,11 +66,18 @@ final class RangeCluster {
     private @Nullable RangePage firstPage;
 
     RangeCluster(boolean isStrong, RangeFault fault) {
+        this(isStrong, fault, ClusterVersion.LATEST);
+    }
+
+    RangeCluster(boolean isStrong, RangeFault fault, ClusterVersion version) {
         this.isStrong = isStrong;
         this.fault = fault;
         nodes.applyMetadata(
                 new Command.SetLease(
                         LeaseMetadata.DEFAULT.durationNanos(), nodes.membership().epoch()));
+        if (version != ClusterVersion.V0_3) {
+            nodes.applyMetadata(new Command.Upgrade(version, nodes.membership().epoch()));
+        }
         // Lets the start-up sweeps finish, because they would repair the differences that a test
         // sets up.
         nodes.advanceMillis(15_000);

@@ -8,6 +8,7 @@ import coterie.replication.api.RangeRequest;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.strong.register.AcceptorRequest;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.transport.message.PeerRequest;
@@ -33,9 +34,19 @@ class RangeReadTest {
             RangeFault fault,
             Function<RangeCluster, List<String>> scenario,
             String... expected) {
-        assertThat(scenario.apply(new RangeCluster(isStrong, RangeFault.NONE)))
+        assertCorrectOnlyWithoutFault(ClusterVersion.LATEST, isStrong, fault, scenario, expected);
+    }
+
+    /** In version 0.3, each deleted key takes a row of a page. */
+    private static void assertCorrectOnlyWithoutFault(
+            ClusterVersion version,
+            boolean isStrong,
+            RangeFault fault,
+            Function<RangeCluster, List<String>> scenario,
+            String... expected) {
+        assertThat(scenario.apply(new RangeCluster(isStrong, RangeFault.NONE, version)))
                 .containsExactly(expected);
-        assertThat(scenario.apply(new RangeCluster(isStrong, fault)))
+        assertThat(scenario.apply(new RangeCluster(isStrong, fault, version)))
                 .as("with %s", fault)
                 .isNotEqualTo(List.of(expected));
     }
@@ -59,6 +70,7 @@ class RangeReadTest {
     @ValueSource(booleans = {false, true})
     void keysBeyondTheShortestPageAreFetchedAgain(boolean isStrong) {
         assertCorrectOnlyWithoutFault(
+                ClusterVersion.V0_3,
                 isStrong,
                 RangeFault.READS_PAST_SHORTEST_PAGE,
                 cluster -> {
@@ -224,7 +236,7 @@ class RangeReadTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aReadContinuesAfterItsLastKeyInANewEpoch(boolean isStrong) {
-        RangeCluster cluster = new RangeCluster(isStrong, RangeFault.NONE);
+        RangeCluster cluster = new RangeCluster(isStrong, RangeFault.NONE, ClusterVersion.V0_3);
         cluster.store("1", 1, "v", cluster.primaryA, cluster.primaryB, cluster.primaryC);
         cluster.store("2", 1, null, cluster.primaryA, cluster.primaryB, cluster.primaryC);
         cluster.store("3", 1, "v", cluster.primaryA, cluster.primaryB, cluster.primaryC);
@@ -249,6 +261,7 @@ class RangeReadTest {
     @Test
     void readContinuesPastManyConsecutiveTombstones() {
         assertCorrectOnlyWithoutFault(
+                ClusterVersion.V0_3,
                 false,
                 RangeFault.STOPS_AT_EMPTY_PAGE,
                 cluster -> {

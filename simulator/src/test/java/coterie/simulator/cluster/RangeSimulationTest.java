@@ -2,10 +2,14 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.Node;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -55,6 +59,7 @@ class RangeSimulationTest {
                     script -> {
                         workloads.add(new StrongKeyWorkload(script.cluster(), RangeClient::key));
                         workloads.getFirst().start();
+                        upgradeEventually(script.cluster());
                         clients.add(
                                 new RangeClient(script.cluster(), workloads.getFirst().clients()));
                         clients.getFirst().readRepeatedly();
@@ -69,6 +74,63 @@ class RangeSimulationTest {
         assertThat(entries).isGreaterThan(20 * seeds.count());
     }
 
+    /** Replicas send runs of deleted keys only from version 0.4, so reads begin without them. */
+    private static void upgradeEventually(SimulatedCluster cluster) {
+        long intervalNanos = 1_000 * Scenario.MILLIS;
+        for (SimulatedProcess process : cluster.servingProcesses()) {
+            Node node = process.node();
+            if (node.metadata().supports(ClusterVersion.V0_4)) {
+                return;
+            }
+            if (node.metadata().supports(ClusterVersion.V0_3)) {
+                node.propose(
+                        new Command.Upgrade(ClusterVersion.V0_4, node.adoptedEpoch()),
+                        intervalNanos,
+                        _ -> {});
+            }
+        }
+        cluster.scheduler().after(intervalNanos, "an upgrade", () -> upgradeEventually(cluster));
+    }
+
+    private static QueueWorkload runQueue(long seed, boolean ignoresIntents) {
+        List<QueueWorkload> workloads = new ArrayList<>();
+        Simulation.runUntilHealing(
+                ExpirySimulationTest.scenario(seed),
+                (_, _, _) -> {},
+                script -> {
+                    workloads.add(new QueueWorkload(script.cluster(), ignoresIntents));
+                    workloads.getFirst().start();
+                    upgradeEventually(script.cluster());
+                    script.after(25_000, () -> {});
+                });
+        return workloads.getFirst();
+    }
+
+    private static void runQueues(Seeds seeds) {
+        int longestRun = 0;
+        for (long seed : seeds) {
+            QueueWorkload workload = runQueue(seed, false);
+            assertThat(workload.violations()).as("seed %d", seed).isEmpty();
+            longestRun = Math.max(longestRun, workload.longestRun());
+        }
+        assertThat(longestRun).isGreaterThan(4);
+    }
+
+    @Test
+    @Tag("ci")
+    void skippingDeletedKeysHidesNoKeyAndRevivesNone() {
+        runQueues(new Seeds(1, 2));
+    }
+
+    @Test
+    @Tag("ci")
+    void skippingAKeyWithAnIntentIsDetected() {
+        assertThat(
+                        LongStream.rangeClosed(1, 20)
+                                .anyMatch(seed -> !runQueue(seed, true).violations().isEmpty()))
+                .isTrue();
+    }
+
     @Test
     @Tag("ci")
     void rangeReadsAreConsistentWithSingleKeyReads() {
@@ -80,5 +142,6 @@ class RangeSimulationTest {
     @Tag("collections")
     void rangeReadsAreConsistentForManySeeds() {
         run(Seeds.fromPropertyOrFirst(300));
+        runQueues(Seeds.fromPropertyOrFirst(100));
     }
 }

@@ -87,7 +87,7 @@ final class TranscriptFormatter {
             case RegisterReply.StaleKeys staleKeys -> "StaleKeys " + staleKeys.keys();
             case RegisterRequest.Fetch fetch -> "Fetch of " + fetch.partition();
             case RegisterReply.Registers page -> "Registers, " + page.registers().size();
-            case RegisterRequest.ListRegisters(var keys) ->
+            case RegisterRequest.ListRegisters(var keys, _) ->
                     "ListRegisters " + keys.bucket() + " of " + keys.partition();
             case RegisterReply.Listed page -> "Listed, " + page.entries().size();
             case RegisterRequest.Propose propose -> "Propose " + propose.key();

@@ -31,7 +31,7 @@ public final class VersionCodec {
     private static final int MIN_ACTOR_BYTES = Long.BYTES + 1;
     private static final int MIN_DOT_BYTES = 2;
     private static final int MIN_SIBLING_BYTES = MIN_DOT_BYTES + Long.BYTES + 1;
-    private static final int TOMBSTONE = 0;
+    public static final int TOMBSTONE = 0;
     private static final int CONTENT = 1;
     private static final int EXPIRING_CONTENT = 2;
     private static final int EXPIRED = 3;

@@ -5,11 +5,9 @@ import coterie.storage.ChangeScan;
 import coterie.storage.Listing;
 import coterie.storage.RangeScan;
 import coterie.storage.RegisterListing;
-import coterie.storage.RegisterRow;
 import coterie.storage.Scan;
 import coterie.storage.TableScan;
 import coterie.storage.table.ChangeIndexRows;
-import coterie.storage.table.RegisterRowReader;
 import coterie.storage.table.SideTableReader;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -88,31 +86,22 @@ final class BackgroundReader {
         }
     }
 
-    /**
-     * Reads the partition-wide row first. It records whether the keys' rows are complete, so it
-     * must not be newer than they are.
-     */
-    private RegisterListing.Result readRegisterRange(RangeScan.OfRegisters scan) {
-        RegisterRow partitionRow;
-        OverlayStack overlays = buffers.syncedOverlays();
-        try (ReadView view = tables.scanView().open()) {
-            partitionRow =
-                    RegisterRowReader.partitionRow(
-                            new LayeredRows(overlays, view), scan.keys().partition());
-        }
-        overlays = buffers.syncedOverlays();
-        try (ReadView view = tables.scanView().open()) {
-            return new RegisterListing.Result(
-                    partitionRow, new PageReader(overlays, view).registerRange(scan));
-        }
-    }
-
     @SuppressWarnings("unchecked") // each scan type declares its result type
     private <P> @Nullable P readPage(
             TableScan<P> scan, SideTableReader.UnreadableHintListener onCorruptHint) {
-        if (scan instanceof RangeScan.OfRegisters registerScan) {
-            return (P) readRegisterRange(registerScan);
-        }
+        RangeReader ranges = new RangeReader(tables, buffers);
+        return switch (scan) {
+            case Listing listing -> (P) ranges.keys(listing);
+            case RegisterListing listing -> (P) ranges.registers(listing);
+            case RangeScan.OfRecords range -> (P) ranges.records(range);
+            case RangeScan.OfRegisters range -> (P) ranges.registers(range);
+            default -> readTablePage(scan, onCorruptHint);
+        };
+    }
+
+    @SuppressWarnings("unchecked") // each scan type declares its result type
+    private <P> @Nullable P readTablePage(
+            TableScan<P> scan, SideTableReader.UnreadableHintListener onCorruptHint) {
         ChangeScan.Result changes =
                 scan instanceof ChangeScan changeScan
                         ? buffers.readAtomically(() -> readChanges(changeScan))
@@ -124,11 +113,8 @@ final class BackgroundReader {
         // Scans of records see the same data as point reads. Scans of other tables see only synced
         // data.
         OverlayStack overlays =
-                scan instanceof Scan
-                                || scan instanceof Listing
-                                || scan instanceof RangeScan.OfRecords
-                        ? buffers.visibleOverlays()
-                        : buffers.syncedOverlays();
+                scan instanceof Scan ? buffers.visibleOverlays() : buffers.syncedOverlays();
+
         try (ReadView view = tables.scanView().open()) {
             PageReader reader = new PageReader(overlays, view);
             return changes == null

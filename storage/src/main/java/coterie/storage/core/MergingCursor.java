@@ -22,8 +22,8 @@ final class MergingCursor implements AutoCloseable {
     private final ShardTable table;
     private final byte[] prefix;
     private final boolean reverse;
-    private final Iterator<byte[]> overlayKeys;
     private final SortedTables.Cursor cursor;
+    private Iterator<byte[]> overlayKeys;
     private byte @Nullable [] tableKey;
     private byte @Nullable [] overlayKey;
     private boolean isAtTableRow;
@@ -54,8 +54,19 @@ final class MergingCursor implements AutoCloseable {
         this.overlays = overlays;
         this.table = table;
         this.prefix = prefix;
-        this.overlayKeys = overlays.keys(table, start, reverse);
         this.cursor = view.cursor(table);
+        seek(start);
+    }
+
+    /** Makes {@link #next} continue with the row that follows this key. */
+    void skipPast(byte[] lastSkipped) {
+        seek(reverse ? lastSkipped : KeyRange.successor(lastSkipped));
+    }
+
+    private void seek(byte[] start) {
+        isAtTableRow = false;
+        isAtOverlayRow = false;
+        overlayKeys = overlays.keys(table, start, reverse);
         tableKey = readTableKey(reverse ? cursor.seekBefore(start) : cursor.seek(start));
         overlayKey = nextOverlayKey();
     }

@@ -17,7 +17,6 @@ import coterie.storage.RangeScan;
 import coterie.storage.RecordLookup;
 import coterie.storage.RegisterListing;
 import coterie.storage.RegisterLookup;
-import coterie.storage.RegisterRow;
 import coterie.storage.RegisterRowScan;
 import coterie.storage.Scan;
 import coterie.storage.Slot;
@@ -61,9 +60,9 @@ final class PageReader {
      * The minimum that each key counts against a page's byte limit, which bounds the work when many
      * keys are deleted.
      */
-    private static final long MIN_BYTES_PER_KEY = 16L << 10;
+    static final long MIN_BYTES_PER_KEY = 16L << 10;
 
-    private static final long MAX_LISTING_PAGE_BYTES = 1_000 * MIN_BYTES_PER_KEY;
+    static final long MAX_LISTING_PAGE_BYTES = 1_000 * MIN_BYTES_PER_KEY;
 
     private static final long MAX_FOLD_SCAN_PAGE_BYTES = 1L << 20;
 
@@ -86,45 +85,12 @@ final class PageReader {
     /**
      * The keys to scan.
      *
-     * @param from the inclusive lower bound, or the exclusive upper bound of a reverse scan
+     * @param from the inclusive lower bound
      * @param isBeforeEnd returns false for the first key after the range
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Range(
-            ShardTable table,
-            byte[] prefix,
-            byte[] from,
-            Predicate<byte[]> isBeforeEnd,
-            boolean reverse) {
-
-        Range(ShardTable table, byte[] prefix, byte[] from, Predicate<byte[]> isBeforeEnd) {
-            this(table, prefix, from, isBeforeEnd, false);
-        }
-
-        /**
-         * Returns the range of rows whose keys are {@code rowPrefix} followed by a key in {@code
-         * keys}.
-         */
-        static Range of(ShardTable table, byte[] rowPrefix, KeyRange keys) {
-            byte[] lower = concat(rowPrefix, keys.lowerBound());
-            byte[] upper = concat(rowPrefix, keys.upperBound());
-            return keys.reverse()
-                    ? new Range(
-                            table,
-                            rowPrefix,
-                            upper,
-                            row -> Arrays.compareUnsigned(row, lower) >= 0,
-                            true)
-                    : new Range(
-                            table, rowPrefix, lower, row -> Arrays.compareUnsigned(row, upper) < 0);
-        }
-
-        private static byte[] concat(byte[] rowPrefix, byte[] suffix) {
-            return ByteBuffer.allocate(rowPrefix.length + suffix.length)
-                    .put(rowPrefix)
-                    .put(suffix)
-                    .array();
-        }
+            ShardTable table, byte[] prefix, byte[] from, Predicate<byte[]> isBeforeEnd) {
 
         static Range after(ShardTable table, byte[] prefix, byte @Nullable [] after) {
             boolean resumes = after != null && Arrays.compareUnsigned(after, prefix) >= 0;
@@ -152,13 +118,7 @@ final class PageReader {
         long bytes = 0;
         C lastPosition = null;
         try (MergingCursor cursor =
-                new MergingCursor(
-                        overlays,
-                        view,
-                        range.table(),
-                        range.prefix(),
-                        range.from(),
-                        range.reverse())) {
+                new MergingCursor(overlays, view, range.table(), range.prefix(), range.from())) {
             while (cursor.next() && range.isBeforeEnd().test(cursor.key())) {
                 ByteBuffer value = cursor.value();
                 if (value == null) {
@@ -187,19 +147,16 @@ final class PageReader {
         return (P)
                 switch (request) {
                     case Scan scan -> records(scan);
-                    case Listing listing -> keys(listing);
                     case HintScan scan -> hints(scan, onCorruptHint);
                     case TombstoneScan scan -> tombstones(scan);
                     case FoldScan scan -> foldCandidates(scan);
                     case ExpiryScan scan -> expiries(scan);
                     case RegisterRowScan scan -> registerRows(scan);
                     case RegisterLookup lookup -> registerRows(lookup);
-                    case RegisterListing listing -> listedRegisters(listing);
-                    case RangeScan.OfRecords scan -> recordRange(scan);
                     case StampScan scan -> new ChangeIndexRows(rows).stamps(scan);
-                    case ChangeScan _, RangeScan.OfRegisters _ ->
+                    case ChangeScan _, RangeScan<?> _, Listing _, RegisterListing _ ->
                             throw new IllegalArgumentException(
-                                    "this scan needs two snapshots, so BackgroundReader must run it");
+                                    "this scan takes its own snapshots, so BackgroundReader must run it");
                 };
     }
 
@@ -258,113 +215,6 @@ final class PageReader {
                     Key key = ReadView.keyOf(row);
                     return new Decoded<>(new Scan.Entry(key, view.decode(row, value)), key, bytes);
                 });
-    }
-
-    private Page<byte[], byte[]> keys(Listing listing) {
-        Range range = range(ShardTable.LISTING, listing);
-        return readPage(
-                range,
-                listing.limit(),
-                MAX_LISTING_PAGE_BYTES,
-                (row, _) -> {
-                    Key key = listedKey(listing, range, row);
-                    byte[] recordKey = KeyCodec.recordKey(listing.partition(), key);
-                    RecordLookup buffered = overlays.get(recordKey);
-                    RecordLookup current = buffered != null ? buffered : view.record(recordKey);
-                    boolean isLive =
-                            current instanceof RecordLookup.Corrupt
-                                    || listing.isLive(current.siblings());
-                    long bytes = Math.max(MIN_BYTES_PER_KEY, current.siblings().sizeBytes());
-                    return new Decoded<>(isLive ? key.bytes() : null, key.bytes(), bytes);
-                });
-    }
-
-    private Page<Scan.Entry, Key> recordRange(RangeScan.OfRecords scan) {
-        return readInKeyOrder(
-                scan,
-                ShardTable.RECORDS,
-                ShardTable.LISTING,
-                (key, row, value) ->
-                        new Scan.Entry(
-                                key,
-                                value == null
-                                        ? RecordLookup.Missing.MISSING
-                                        : view.decode(row, value)));
-    }
-
-    Page<RegisterRowScan.Entry, Key> registerRange(RangeScan.OfRegisters scan) {
-        return readInKeyOrder(
-                scan,
-                ShardTable.REGISTERS,
-                ShardTable.REGISTER_LISTING,
-                (key, _, value) ->
-                        new RegisterRowScan.Entry(key, RegisterRowReader.decode(rows, value)));
-    }
-
-    private interface EntryDecoder<E> {
-        E decode(Key key, byte[] recordKey, @Nullable ByteBuffer value);
-    }
-
-    /**
-     * The keys of one collection share a hash, so they are already sorted in the table. Other
-     * ranges go through the listing index, with a lookup for each key.
-     */
-    private <E> Page<E, Key> readInKeyOrder(
-            RangeScan<?> scan, ShardTable table, ShardTable index, EntryDecoder<E> decoder) {
-        KeyRange keys = scan.keys();
-        boolean isSingleCollection = Key.isWithinOneCollection(keys.bucket(), keys.prefix());
-        byte[] prefix =
-                isSingleCollection
-                        ? KeyCodec.recordKey(keys.partition(), Key.of(keys.bucket(), keys.prefix()))
-                        : RowKeys.listing(keys.partition(), keys.bucket(), keys.prefix());
-        byte[] rowPrefix = Arrays.copyOf(prefix, prefix.length - keys.prefix().length);
-        return readPage(
-                Range.of(isSingleCollection ? table : index, rowPrefix, keys),
-                scan.maxRows(),
-                scan.maxBytes(),
-                (row, value) -> {
-                    Key key =
-                            Key.of(
-                                    keys.bucket(),
-                                    Arrays.copyOfRange(row, rowPrefix.length, row.length));
-                    byte[] recordKey =
-                            isSingleCollection ? row : KeyCodec.recordKey(keys.partition(), key);
-                    ByteBuffer stored = isSingleCollection ? value : rows.get(table, recordKey);
-                    long bytes = row.length + (stored == null ? 0L : stored.remaining());
-                    return new Decoded<>(decoder.decode(key, recordKey, stored), key, bytes);
-                });
-    }
-
-    private RegisterListing.Result listedRegisters(RegisterListing listing) {
-        Listing keys = listing.keys();
-        Range range = range(ShardTable.REGISTER_LISTING, keys);
-        RegisterRow partitionRow = RegisterRowReader.partitionRow(rows, keys.partition());
-        Decoder<RegisterRowScan.Entry, Key> decoder =
-                (row, _) -> {
-                    Key key = listedKey(keys, range, row);
-                    RegisterRow registerRow = RegisterRowReader.get(rows, keys.partition(), key);
-                    return new Decoded<>(
-                            new RegisterRowScan.Entry(key, registerRow),
-                            key,
-                            key.bytes().length + registerRow.sizeBytes());
-                };
-        return new RegisterListing.Result(
-                partitionRow, readPage(range, keys.limit(), listing.maxBytes(), decoder));
-    }
-
-    private static Range range(ShardTable table, Listing listing) {
-        byte[] after = listing.after();
-        return Range.after(
-                table,
-                RowKeys.listing(listing.partition(), listing.bucket(), listing.prefix()),
-                after == null
-                        ? null
-                        : RowKeys.listing(listing.partition(), listing.bucket(), after));
-    }
-
-    private static Key listedKey(Listing listing, Range range, byte[] row) {
-        int start = range.prefix().length - listing.prefix().length;
-        return Key.of(listing.bucket(), Arrays.copyOfRange(row, start, row.length));
     }
 
     private Page<RegisterRowScan.Entry, Key> registerRows(RegisterRowScan scan) {

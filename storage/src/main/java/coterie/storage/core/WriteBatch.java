@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.SortedSet;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -99,9 +100,21 @@ final class WriteBatch implements Overlay {
 
     private final NavigableMap<byte[], Entry> records = newSortedMap();
     private final NavigableMap<byte[], Row> listing = newSortedMap();
+    private final Consumer<byte[]> onRecordChanged;
     private volatile @Nullable RowChanges changes;
     private int recordCountDelta;
     private long bytes;
+
+    WriteBatch() {
+        this(_ -> {});
+    }
+
+    /**
+     * @param onRecordChanged receives each record key once its change can be read
+     */
+    WriteBatch(Consumer<byte[]> onRecordChanged) {
+        this.onRecordChanged = onRecordChanged;
+    }
 
     private static <V> NavigableMap<byte[], V> newSortedMap() {
         return new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
@@ -139,6 +152,7 @@ final class WriteBatch implements Overlay {
                             key, recordKey, record, before, dotsOfValues(siblings), Siblings.NONE);
         }
         records.put(recordKey, entry);
+        onRecordChanged.accept(recordKey);
         recordCountDelta +=
                 entry.recordCountDelta()
                         - (previousEntry == null ? 0 : previousEntry.recordCountDelta());

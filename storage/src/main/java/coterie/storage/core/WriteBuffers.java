@@ -1,5 +1,6 @@
 package coterie.storage.core;
 
+import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,8 @@ public final class WriteBuffers {
     private final boolean isUnsyncedVisible;
     private final StampedLock lock = new StampedLock();
     private final KeyedHash hash;
-    private WriteBatch unsynced = new WriteBatch();
+    private final DeletedRunCache deletedRuns;
+    private WriteBatch unsynced;
     private Memtable active;
     private @Nullable Memtable frozen;
     private long syncedRecords;
@@ -37,8 +39,19 @@ public final class WriteBuffers {
         this.isUnsyncedVisible = isUnsyncedVisible;
         this.syncedRecords = records;
         this.hash = hash;
+        this.deletedRuns = new DeletedRunCache(hash);
+        this.unsynced = newBatch();
         this.active = new Memtable(hash);
         publish();
+    }
+
+    private WriteBatch newBatch() {
+        return isUnsyncedVisible ? new WriteBatch(deletedRuns::onRecordChanged) : new WriteBatch();
+    }
+
+    /** Returns the cache, which has seen every change that {@link #readAtomically} can see. */
+    DeletedRunCache deletedRuns() {
+        return deletedRuns;
     }
 
     private void publish() {
@@ -96,7 +109,7 @@ public final class WriteBuffers {
     }
 
     void discardUnsynced() {
-        unsynced = new WriteBatch();
+        unsynced = newBatch();
         publish();
     }
 
@@ -110,9 +123,14 @@ public final class WriteBuffers {
     void onSynced(ByteBuffer entry, Runnable whileLocked) {
         withWriteLock(() -> {
             active.applyLogEntry(entry, unsynced);
+            if (!isUnsyncedVisible) {
+                unsynced.entries()
+                        .forEach(changed -> deletedRuns.onRecordChanged(changed.recordKey()));
+            }
+            unsynced.rows(ShardTable.REGISTERS).keySet().forEach(deletedRuns::onRegisterChanged);
             syncedRecords += unsynced.recordCountDelta();
             whileLocked.run();
-            unsynced = new WriteBatch();
+            unsynced = newBatch();
             publish();
         });
     }

@@ -87,6 +87,17 @@ final class Murmur3 {
         return hash.finish();
     }
 
+    /** Hashes the bucket and the key as above, and then the numbers. */
+    static VersionDigest digest(Key key, long[] numbers) {
+        Murmur3 hash = new Murmur3();
+        hash.add(key.bucket());
+        hash.add(key.bytes());
+        for (long number : numbers) {
+            hash.add(number);
+        }
+        return hash.finish();
+    }
+
     private void addSibling(Actor actor, long counter, boolean isTombstone, long revision) {
         add(actor.incarnation());
         add(actor.firstCounter());

@@ -40,6 +40,11 @@ public record VersionDigest(long high, long low) {
         return Murmur3.digest(key, siblings, replicaCount);
     }
 
+    /** The digest of a key whose version is identified by these numbers, such as a ballot's. */
+    public static VersionDigest ofNumbers(Key key, long... numbers) {
+        return Murmur3.digest(key, numbers);
+    }
+
     public VersionDigest plus(VersionDigest other) {
         return new VersionDigest(high + other.high, low + other.low);
     }

@@ -22,9 +22,9 @@ import coterie.storage.Listing;
 import coterie.storage.Merge;
 import coterie.storage.MergeDelta;
 import coterie.storage.Page;
+import coterie.storage.RangeEntry;
 import coterie.storage.RecordLookup;
 import coterie.storage.ReplicatedRecord;
-import coterie.storage.Scan;
 import coterie.storage.Slot;
 import coterie.storage.Stamp;
 import coterie.storage.StoreHint;
@@ -291,7 +291,7 @@ public final class Replica {
         // data in between.
         boolean wasVerifiedBeforeScan = countsForQuorum(request.fetch());
         Epoch epoch = shard.epoch();
-        Consumer<@Nullable Page<Scan.Entry, Key>> respond =
+        Consumer<@Nullable Page<RangeEntry<RecordLookup>, Key>> respond =
                 page -> {
                     if (page == null || !epoch.equals(shard.epoch())) {
                         Reason reason = page == null ? Reason.OVERLOADED : Reason.OTHER_EPOCH;
@@ -315,25 +315,27 @@ public final class Replica {
     }
 
     private PeerReply rangeReply(
-            ReadRange request, Page<Scan.Entry, Key> page, boolean countsForQuorum) {
+            ReadRange request, Page<RangeEntry<RecordLookup>, Key> page, boolean countsForQuorum) {
+        boolean withValues = request.fetch().withValues();
         List<RangeRow> rows =
                 page.entries().stream()
-                        .map(entry -> toRow(entry, request.fetch().withValues()))
+                        .map(entry ->
+                                RangeRow.of(entry, (key, record) -> toRow(key, record, withValues)))
                         .toList();
         return new PeerReply.RangePage(
                 request.id(), shard.epoch(), rows, page.resumeAfter() != null, countsForQuorum);
     }
 
-    private static RangeRow toRow(Scan.Entry entry, boolean withValues) {
-        if (!entry.lookup().verified()) {
-            return RangeRow.requiringSingleKeyRead(entry.key());
+    private static RangeRow toRow(Key key, RecordLookup record, boolean withValues) {
+        if (!record.verified()) {
+            return RangeRow.requiringSingleKeyRead(key);
         }
-        Siblings siblings = entry.lookup().siblings();
+        Siblings siblings = record.siblings();
         // This digest covers the values, because compacting a map's counters changes the map
         // without a new dot.
-        VersionDigest digest = new ReplicatedRecord(siblings, 1).digest(entry.key());
+        VersionDigest digest = new ReplicatedRecord(siblings, 1).digest(key);
         return new RangeRow(
-                entry.key().bytes(),
+                key.bytes(),
                 new Stamp(digest.high(), digest.low(), 0),
                 withValues ? siblings : null,
                 null);

@@ -236,6 +236,19 @@ public final class RegisterCodec {
                 decodeState(in));
     }
 
+    /** Whether an encoded register has a value. It reads only the fields before the value. */
+    public static boolean registerHasValue(Input in) throws MalformedException {
+        in.skip(1);
+        long _ = in.varint();
+        Ballot _ = decodeBallot(in);
+        Ballot _ = decodeBallot(in);
+        int flags = in.u8();
+        if ((flags & HAS_VERSION) != 0) {
+            Version _ = decodeVersion(in);
+        }
+        return (flags & VALUE_OMITTED) != 0 || in.u8() != VersionCodec.TOMBSTONE;
+    }
+
     public static void encode(Output out, PartitionState partition) {
         int role =
                 switch (partition.role()) {

@@ -139,7 +139,7 @@ public final class MessageCodec {
             case RegisterRequest.Propose.KIND -> RegisterRequest.Propose.decode(id, epoch, in);
             case RegisterRequest.Fetch.KIND -> RegisterRequest.Fetch.decode(id, epoch, in);
             case RegisterRequest.ListRegisters.KIND ->
-                    new RegisterRequest.ListRegisters(PeerRequest.ListKeys.decode(id, epoch, in));
+                    PeerRequest.ListKeys.decode(id, epoch, in, RegisterRequest.ListRegisters::new);
             case RegisterRequest.Compare.KIND -> RegisterRequest.Compare.decode(id, epoch, in);
             case RegisterReply.StaleKeys.KIND -> RegisterReply.StaleKeys.decode(id, epoch, in);
             case RegisterReply.Listed.KIND -> RegisterReply.Listed.decode(id, epoch, in);

@@ -10,6 +10,7 @@ import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.merkle.VersionDigest;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -174,6 +175,9 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         static final int KIND = 0x04;
         private static final int WITH_AFTER = 1;
 
+        /** Only for {@link RegisterRequest.ListRegisters}. Older nodes ignore it. */
+        private static final int WITH_RUNS = 2;
+
         @Override
         public PartitionId partition(Partitioner partitioner) {
             return partition;
@@ -196,9 +200,13 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
 
         @Override
         public void encode(Output out) {
+            encode(out, false);
+        }
+
+        void encode(Output out, boolean withRuns) {
             out.u16(partition.value());
             MessageFields.putBucket(out, bucket);
-            out.u8(after != null ? WITH_AFTER : 0);
+            out.u8((after != null ? WITH_AFTER : 0) | (withRuns ? WITH_RUNS : 0));
             out.u32(limit);
             MessageFields.putBytes(out, prefix);
             if (after != null) {
@@ -207,6 +215,15 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         }
 
         static ListKeys decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return decode(id, epoch, in, (keys, _) -> keys);
+        }
+
+        /**
+         * @param toRequest also receives whether runs of deleted keys were requested
+         */
+        static <R> R decode(
+                long id, Epoch epoch, Input in, BiFunction<ListKeys, Boolean, R> toRequest)
+                throws MalformedException {
             PartitionId partition = MessageFields.readPartition(in);
             String bucket = MessageFields.readBucket(in);
             int flags = in.u8();
@@ -214,7 +231,9 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
             byte[] prefix = MessageFields.readBytes(in);
             byte @Nullable [] after =
                     (flags & WITH_AFTER) != 0 ? MessageFields.readBytes(in) : null;
-            return new ListKeys(id, epoch, partition, bucket, prefix, after, limit);
+            return toRequest.apply(
+                    new ListKeys(id, epoch, partition, bucket, prefix, after, limit),
+                    (flags & WITH_RUNS) != 0);
         }
     }
 

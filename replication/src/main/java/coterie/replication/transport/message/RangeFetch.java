@@ -1,7 +1,9 @@
 package coterie.replication.transport.message;
 
+import coterie.storage.DeletedRun;
 import coterie.storage.KeyRange;
 import coterie.storage.RangeScan;
+import coterie.storage.RegisterTombstones;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
@@ -15,6 +17,7 @@ import coterie.storage.binary.Output;
  * @param n the read's N
  * @param r the read's R; the receiver uses N and R to decide whether its reply counts towards the
  *     quorum
+ * @param maxRunKeys the length at which a run of deleted keys ends, or {@link DeletedRun#DISABLED}
  */
 public record RangeFetch(
         KeyRange keys,
@@ -23,7 +26,8 @@ public record RangeFetch(
         int maxRows,
         int maxBytes,
         int n,
-        int r) {
+        int r,
+        int maxRunKeys) {
 
     public static final int MAX_ROWS = 1_000;
 
@@ -35,13 +39,14 @@ public record RangeFetch(
     private static final int REVERSE = 4;
     private static final int FROM = 8;
     private static final int BEFORE = 16;
+    private static final int RUNS = 32;
 
     public RangeScan.OfRecords recordScan() {
-        return new RangeScan.OfRecords(keys, maxRows, maxBytes);
+        return new RangeScan.OfRecords(keys, maxRows, maxBytes, maxRunKeys);
     }
 
-    public RangeScan.OfRegisters registerScan() {
-        return new RangeScan.OfRegisters(keys, maxRows, maxBytes);
+    public RangeScan.OfRegisters registerScan(RegisterTombstones tombstones) {
+        return new RangeScan.OfRegisters(keys, maxRows, maxBytes, maxRunKeys, tombstones);
     }
 
     void encode(Output out) {
@@ -52,7 +57,8 @@ public record RangeFetch(
                         | (withValues ? VALUES : 0)
                         | (keys.reverse() ? REVERSE : 0)
                         | (from != null ? FROM : 0)
-                        | (before != null ? BEFORE : 0));
+                        | (before != null ? BEFORE : 0)
+                        | (maxRunKeys != DeletedRun.DISABLED ? RUNS : 0));
         MessageFields.putBucket(out, keys.bucket());
         out.u16(keys.partition().value());
         MessageFields.putBytes(out, keys.prefix());
@@ -66,6 +72,9 @@ public record RangeFetch(
         out.u32(maxBytes);
         out.u8(n);
         out.u8(r);
+        if (maxRunKeys != DeletedRun.DISABLED) {
+            out.u32(maxRunKeys);
+        }
     }
 
     static RangeFetch decode(Input in) throws MalformedException {
@@ -86,6 +95,7 @@ public record RangeFetch(
                 MessageFields.requireAtMost(
                         MAX_BYTES, MessageFields.readNonNegativeInt(in), "bytes"),
                 MessageFields.readReplicaCount(in),
-                MessageFields.readReplicaCount(in));
+                MessageFields.readReplicaCount(in),
+                (flags & RUNS) != 0 ? MessageFields.readNonNegativeInt(in) : DeletedRun.DISABLED);
     }
 }

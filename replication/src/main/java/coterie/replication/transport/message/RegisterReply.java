@@ -169,7 +169,20 @@ public sealed interface RegisterReply extends PeerReply {
          * @param isPresent whether the key has a value
          */
         @SuppressWarnings("ArrayRecordComponent") // never compared
-        public record Entry(byte[] key, Ballot ballot, boolean isPresent) {}
+        public record Entry(byte[] key, Ballot ballot, boolean isPresent) {
+
+            /**
+             * Stands for the deleted keys after the previous entry, up to and including this one.
+             */
+            public static Entry endOfRun(byte[] key) {
+                return new Entry(key, Ballot.NONE, false);
+            }
+
+            /** A key without any state looks the same, which is harmless. */
+            public boolean isEndOfRun() {
+                return !isPresent && ballot.equals(Ballot.NONE);
+            }
+        }
 
         @Override
         public int kind() {

@@ -196,7 +196,7 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
      *
      * @param keys the range, as for ordinary keys
      */
-    record ListRegisters(PeerRequest.ListKeys keys)
+    record ListRegisters(PeerRequest.ListKeys keys, boolean withRuns)
             implements RegisterRequest<RegisterReply.Listed> {
 
         static final int KIND = 0x23;
@@ -233,7 +233,7 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
 
         @Override
         public void encode(Output out) {
-            keys.encode(out);
+            keys.encode(out, withRuns);
         }
     }
 

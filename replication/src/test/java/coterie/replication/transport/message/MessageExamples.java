@@ -25,6 +25,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.Target;
 import coterie.ring.property.Gen;
 import coterie.storage.Change;
+import coterie.storage.DeletedRun;
 import coterie.storage.KeyRange;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.Stamp;
@@ -388,7 +389,8 @@ final class MessageExamples {
                         RangeFetch.MAX_ROWS,
                         RangeFetch.MAX_BYTES,
                         3,
-                        2));
+                        2,
+                        random.nextInt(3)));
     }
 
     private static PeerReply rangePage(long id, Epoch epoch, SplittableGenerator random) {
@@ -399,6 +401,9 @@ final class MessageExamples {
                         random.nextBoolean() ? siblings(random) : null,
                         VALUES.generate(random) instanceof Content content
                                 ? new StrongOutcome.Found(new Version(1, 2), content)
+                                : null,
+                        random.nextBoolean()
+                                ? new DeletedRun(7, new VersionDigest(1, random.nextLong()))
                                 : null);
         return new PeerReply.RangePage(
                 id, epoch, List.of(row, row), random.nextBoolean(), random.nextBoolean());

@@ -24,6 +24,7 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Target;
 import coterie.storage.Change;
+import coterie.storage.DeletedRun;
 import coterie.storage.KeyRange;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.Stamp;
@@ -31,6 +32,7 @@ import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
+import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
@@ -205,8 +207,21 @@ class MessageLayoutTest {
                         new byte[] {3},
                         true);
         assertLayout(
-                new ReadRange(ID, EPOCH, new RangeFetch(keys, true, false, 100, 256, 3, 2)),
+                new ReadRange(ID, EPOCH, new RangeFetch(keys, true, false, 100, 256, 3, 2, 0)),
                 "0c" + HEADER + "1d" + "026240" + "003f" + "010101020103" + "0064000001000302");
+        assertLayout(
+                new ReadRange(ID, EPOCH, new RangeFetch(keys, true, false, 100, 256, 3, 2, 9)),
+                "0c" + HEADER + "3d026240003f010101020103" + "0064000001000302" + "00000009");
+        RangeRow run =
+                new RangeRow(
+                        new byte[] {7},
+                        null,
+                        null,
+                        null,
+                        new DeletedRun(9, new VersionDigest(0, -1)));
+        assertLayout(
+                new PeerReply.RangePage(ID, EPOCH, List.of(run), false, true),
+                "8c" + HEADER + "02010107" + "08" + "00000009" + "00".repeat(8) + "ff".repeat(8));
         RangeRow row = new RangeRow(new byte[] {7}, Stamp.NONE, SIBLINGS, null);
         assertLayout(
                 new PeerReply.RangePage(ID, EPOCH, List.of(row), false, true),

@@ -201,7 +201,8 @@ final class RegisterExamples {
                                     KEYS.generate(random).bucket(),
                                     BYTES.generate(random),
                                     random.nextBoolean() ? BYTES.generate(random) : null,
-                                    random.nextInt(Integer.MAX_VALUE)));
+                                    random.nextInt(Integer.MAX_VALUE)),
+                            random.nextBoolean());
             case 7 -> {
                 List<RegisterReply.Listed.Entry> entries =
                         Stream.generate(() ->

@@ -131,8 +131,15 @@ class RegisterLayoutTest {
         assertLayout(
                 new RegisterRequest.ListRegisters(
                         new PeerRequest.ListKeys(
-                                0x102, EPOCH, new PartitionId(63), "b", keyBytes, keyBytes, 100)),
+                                0x102, EPOCH, new PartitionId(63), "b", keyBytes, keyBytes, 100),
+                        false),
                 "23" + HEADER + "003f" + "0162" + "01" + "00000064" + "016b" + "016b");
+        assertLayout(
+                new RegisterRequest.ListRegisters(
+                        new PeerRequest.ListKeys(
+                                0x102, EPOCH, new PartitionId(63), "b", keyBytes, null, 100),
+                        true),
+                "23" + HEADER + "003f" + "0162" + "02" + "00000064" + "016b");
         assertLayout(
                 new RegisterReply.Listed(
                         0x102,

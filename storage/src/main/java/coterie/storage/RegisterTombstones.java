@@ -1,0 +1,19 @@
+package coterie.storage;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Recognises the register rows of deleted keys for the storage engine, to which rows are opaque.
+ * The engine caches the results, so all scans must pass the same pure functions.
+ */
+public interface RegisterTombstones {
+
+    /** Returns a number that changes whenever the partition's unchanged rows change in meaning. */
+    long generation(RegisterRow partitionRow);
+
+    /**
+     * Returns the stamp of a tombstone, {@link Stamp#NONE} if the row is equivalent to no row, or
+     * null if it must not be part of a {@link DeletedRun}.
+     */
+    @Nullable Stamp stampIfDeleted(long generation, RegisterRow.Present row);
+}

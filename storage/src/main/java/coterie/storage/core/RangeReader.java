@@ -1,0 +1,249 @@
+package coterie.storage.core;
+
+import coterie.ring.Key;
+import coterie.storage.DeletedRun;
+import coterie.storage.KeyRange;
+import coterie.storage.Listing;
+import coterie.storage.Page;
+import coterie.storage.RangeEntry;
+import coterie.storage.RangeScan;
+import coterie.storage.RecordLookup;
+import coterie.storage.RegisterListing;
+import coterie.storage.RegisterRow;
+import coterie.storage.Stamp;
+import coterie.storage.codec.KeyCodec;
+import coterie.storage.merkle.VersionDigest;
+import coterie.storage.table.RegisterRowReader;
+import coterie.storage.table.RowKeys;
+import coterie.storage.table.ShardTable;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Reads a page of a bucket's keys in key order, for range reads and listings. */
+record RangeReader(Tables tables, WriteBuffers buffers) {
+
+    /**
+     * A row as a scan sees it.
+     *
+     * @param value null if the page omits the key
+     * @param tombstone the digest of a key that belongs in a run, or null
+     */
+    private record Decoded<V>(@Nullable V value, @Nullable VersionDigest tombstone, long bytes) {}
+
+    private interface Decoder<V> {
+        Decoded<V> decode(Position position);
+    }
+
+    /**
+     * The key at which a scan is.
+     *
+     * @param scannedValue the key's row, or null if the scan reads an index
+     */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Position(
+            OverlayStack overlays,
+            ReadView view,
+            Key key,
+            byte[] recordKey,
+            @Nullable ByteBuffer scannedValue) {
+
+        @Nullable ByteBuffer valueIn(ShardTable table) {
+            return scannedValue != null
+                    ? scannedValue
+                    : new LayeredRows(overlays, view).get(table, recordKey);
+        }
+
+        RecordLookup record() {
+            RecordLookup buffered = overlays.get(recordKey);
+            return buffered != null ? buffered : view.record(recordKey);
+        }
+    }
+
+    Page<byte[], byte[]> keys(Listing listing) {
+        RangeScan.OfRecords scan =
+                new RangeScan.OfRecords(
+                        listing.keyRange(),
+                        listing.limit(),
+                        PageReader.MAX_LISTING_PAGE_BYTES,
+                        DeletedRun.UNLIMITED);
+        Decoder<Key> decoder =
+                at -> {
+                    RecordLookup record = at.record();
+                    boolean isLive =
+                            record instanceof RecordLookup.Corrupt
+                                    || listing.isLive(record.siblings());
+                    return new Decoded<>(
+                            isLive ? at.key() : null,
+                            digestIfDeleted(at.key(), record),
+                            Math.max(PageReader.MIN_BYTES_PER_KEY, record.siblings().sizeBytes()));
+                };
+        Page<RangeEntry<Key>, Key> page = read(scan, ShardTable.LISTING, 0, decoder);
+        List<byte[]> keys =
+                page.entries().stream()
+                        .filter(entry -> entry instanceof RangeEntry.Stored)
+                        .map(entry -> entry.key().bytes())
+                        .toList();
+        Key last = page.resumeAfter();
+        return new Page<>(keys, last == null ? null : last.bytes());
+    }
+
+    Page<RangeEntry<RecordLookup>, Key> records(RangeScan.OfRecords scan) {
+        Decoder<RecordLookup> decoder =
+                at -> {
+                    ByteBuffer stored = at.valueIn(ShardTable.RECORDS);
+                    long bytes = at.recordKey().length + (stored == null ? 0L : stored.remaining());
+                    RecordLookup record =
+                            stored == null
+                                    ? RecordLookup.Missing.MISSING
+                                    : at.view().decode(at.recordKey(), stored);
+                    VersionDigest tombstone =
+                            scan.hasRuns() ? digestIfDeleted(at.key(), record) : null;
+                    return new Decoded<>(record, tombstone, tombstone == null ? bytes : 0);
+                };
+        return read(
+                scan, isOneCollection(scan) ? ShardTable.RECORDS : ShardTable.LISTING, 0, decoder);
+    }
+
+    /** The result is cached, so it must not depend on the time or on the bucket's properties. */
+    private static @Nullable VersionDigest digestIfDeleted(Key key, RecordLookup record) {
+        if (!record.verified() || !record.siblings().isAbsent()) {
+            return null;
+        }
+        return record.siblings().context().isEmpty()
+                ? VersionDigest.NONE
+                : VersionDigest.of(key, record.siblings(), 1);
+    }
+
+    RegisterListing.Result registers(RegisterListing listing) {
+        return registers(
+                new RangeScan.OfRegisters(
+                        listing.keys().keyRange(),
+                        listing.keys().limit(),
+                        listing.maxBytes(),
+                        listing.maxRunKeys(),
+                        listing.tombstones()),
+                ShardTable.REGISTER_LISTING);
+    }
+
+    RegisterListing.Result registers(RangeScan.OfRegisters scan) {
+        return registers(
+                scan, isOneCollection(scan) ? ShardTable.REGISTERS : ShardTable.REGISTER_LISTING);
+    }
+
+    /**
+     * Reads the partition-wide row first. It records whether the keys' rows are complete, so it
+     * must not be newer than they are.
+     */
+    private RegisterListing.Result registers(RangeScan.OfRegisters scan, ShardTable table) {
+        RegisterRow partitionRow;
+        OverlayStack overlays = buffers.syncedOverlays();
+        try (ReadView view = tables.scanView().open()) {
+            partitionRow =
+                    RegisterRowReader.partitionRow(
+                            new LayeredRows(overlays, view), scan.keys().partition());
+        }
+        long generation = scan.tombstones().generation(partitionRow);
+        Decoder<RegisterRow> decoder =
+                at -> {
+                    RegisterRow row =
+                            RegisterRowReader.decode(at.view(), at.valueIn(ShardTable.REGISTERS));
+                    Stamp stamp =
+                            scan.hasRuns() && row instanceof RegisterRow.Present present
+                                    ? scan.tombstones().stampIfDeleted(generation, present)
+                                    : null;
+                    return stamp == null
+                            ? new Decoded<>(row, null, at.recordKey().length + row.sizeBytes())
+                            : new Decoded<>(null, stamp.digest(at.key()), 0);
+                };
+        return new RegisterListing.Result(partitionRow, read(scan, table, generation, decoder));
+    }
+
+    /**
+     * The keys of one collection share a hash, so they are already sorted in their table. Other
+     * ranges go through the listing index, with a lookup for each key.
+     */
+    private static boolean isOneCollection(RangeScan<?> scan) {
+        return Key.isWithinOneCollection(scan.keys().bucket(), scan.keys().prefix());
+    }
+
+    private <V> Page<RangeEntry<V>, Key> read(
+            RangeScan<?> scan, ShardTable table, long generation, Decoder<V> decoder) {
+        KeyRange keys = scan.keys();
+        boolean isIndex = table == ShardTable.LISTING || table == ShardTable.REGISTER_LISTING;
+        byte[] prefix = rowPrefix(keys, isIndex);
+        byte[] lower = concat(prefix, keys.lowerBound());
+        byte[] upper = concat(prefix, keys.upperBound());
+        Function<byte[], Key> keyOf =
+                row -> Key.of(keys.bucket(), Arrays.copyOfRange(row, prefix.length, row.length));
+        try (DeletedRunCache.Session cache =
+                buffers.deletedRuns().open(table, lower, upper, generation)) {
+            OverlayStack overlays = overlaysFor(scan);
+            RangePageBuilder<V> page = new RangePageBuilder<>(scan, cache, keyOf);
+            try (ReadView view = tables.scanView().open();
+                    MergingCursor cursor =
+                            new MergingCursor(
+                                    overlays,
+                                    view,
+                                    table,
+                                    prefix,
+                                    keys.reverse() ? upper : lower,
+                                    keys.reverse())) {
+                while (cursor.next() && cache.contains(cursor.key())) {
+                    byte[] row = cursor.key();
+                    ByteBuffer value = cursor.value();
+                    if (value == null && !scan.hasRuns()) {
+                        continue;
+                    }
+                    if (page.isFull()) {
+                        return page.build(true);
+                    }
+                    Key key = keyOf.apply(row);
+                    byte[] recordKey = isIndex ? KeyCodec.recordKey(keys.partition(), key) : row;
+                    Position at =
+                            new Position(overlays, view, key, recordKey, isIndex ? null : value);
+                    Decoded<V> decoded =
+                            value == null
+                                    ? new Decoded<>(null, VersionDigest.NONE, 0)
+                                    : decoder.decode(at);
+                    if (decoded.tombstone() != null) {
+                        byte[] lastAdded =
+                                page.addDeleted(row, decoded.tombstone(), decoded.bytes());
+                        if (lastAdded != null) {
+                            cursor.skipPast(lastAdded);
+                        }
+                    } else if (!page.tryAdd(key, decoded.value(), decoded.bytes())) {
+                        return page.build(true);
+                    }
+                }
+            }
+            return page.build(false);
+        }
+    }
+
+    /**
+     * Waits for a group that is being published. A point read may already have returned one of its
+     * keys, which the cache still counts as deleted.
+     */
+    private OverlayStack overlaysFor(RangeScan<?> scan) {
+        return buffers.readAtomically(
+                scan instanceof RangeScan.OfRecords
+                        ? buffers::visibleOverlays
+                        : buffers::syncedOverlays);
+    }
+
+    /** Returns the bytes that precede the key in each row of the range. */
+    private static byte[] rowPrefix(KeyRange keys, boolean isIndex) {
+        if (isIndex) {
+            return RowKeys.listing(keys.partition(), keys.bucket(), new byte[0]);
+        }
+        byte[] row = KeyCodec.recordKey(keys.partition(), Key.of(keys.bucket(), keys.prefix()));
+        return Arrays.copyOf(row, row.length - keys.prefix().length);
+    }
+
+    private static byte[] concat(byte[] prefix, byte[] suffix) {
+        return ByteBuffer.allocate(prefix.length + suffix.length).put(prefix).put(suffix).array();
+    }
+}
