@@ -10,20 +10,35 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongOutcome;
+import coterie.replication.feed.EventReader;
 import coterie.replication.feed.FeedPoll;
 import coterie.replication.feed.KeyWatch;
+import coterie.replication.feed.SharedEventReader;
 import coterie.ring.Key;
 import coterie.storage.ChangeFilter;
 import coterie.storage.ChangeScan;
 import coterie.storage.Stamp;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Starts change feeds and watches on a shard, and reads each changed key on the shard that owns it.
  */
-record FeedRouter(Shards shards, KeyValueStore ordinaryKeys, StrongKeyRouter strongKeys)
-        implements ChangeFeeds {
+final class FeedRouter implements ChangeFeeds {
+    private final Shards shards;
+    private final KeyValueStore ordinaryKeys;
+    private final StrongKeyRouter strongKeys;
+    private final List<EventReader> ordinaryReaders;
+    private final List<EventReader> strongReaders;
+
+    FeedRouter(Shards shards, KeyValueStore ordinaryKeys, StrongKeyRouter strongKeys) {
+        this.shards = shards;
+        this.ordinaryKeys = ordinaryKeys;
+        this.strongKeys = strongKeys;
+        this.ordinaryReaders = shards.stream().map(shard -> newReader(shard, false)).toList();
+        this.strongReaders = shards.stream().map(shard -> newReader(shard, true)).toList();
+    }
 
     @Override
     public Runnable changes(FeedRequest request, Consumer<FeedOutcome> listener) {
@@ -31,18 +46,13 @@ record FeedRouter(Shards shards, KeyValueStore ordinaryKeys, StrongKeyRouter str
         // Consumers of different partition ranges of one feed are spread over the shards.
         int rangeIndex =
                 filter.firstPartition() / (filter.endPartition() - filter.firstPartition());
-        Shard shard = shards.byHash(filter.bucket().hashCode() + rangeIndex);
+        int index = Math.floorMod(filter.bucket().hashCode() + rangeIndex, shards.size());
+        Shard shard = shards.get(index);
         FeedPoll poll =
                 new FeedPoll(
                         shard.context(),
                         request,
-                        (row, timeoutNanos, onEvent, onFailure) ->
-                                readEvent(
-                                        row,
-                                        filter.forRegisters(),
-                                        timeoutNanos,
-                                        event -> shard.post(() -> onEvent.accept(event)),
-                                        failure -> shard.post(() -> onFailure.accept(failure))),
+                        (filter.forRegisters() ? strongReaders : ordinaryReaders).get(index),
                         listener);
         if (filter.forRegisters()) {
             strongKeys.post(shard, _ -> poll.start(), listener);
@@ -50,6 +60,16 @@ record FeedRouter(Shards shards, KeyValueStore ordinaryKeys, StrongKeyRouter str
             shard.post(poll::start);
         }
         return () -> shard.post(poll::cancel);
+    }
+
+    private EventReader newReader(Shard shard, boolean isStrong) {
+        return new SharedEventReader((row, timeoutNanos, onEvent, onFailure) ->
+                readEvent(
+                        row,
+                        isStrong,
+                        timeoutNanos,
+                        event -> shard.post(() -> onEvent.accept(event)),
+                        failure -> shard.post(() -> onFailure.accept(failure))));
     }
 
     private void readEvent(
