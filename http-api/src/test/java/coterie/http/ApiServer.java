@@ -1,5 +1,6 @@
 package coterie.http;
 
+import com.sun.management.ThreadMXBean;
 import coterie.advice.WriteSample;
 import coterie.http.admin.BackupSource;
 import coterie.http.admin.MemberAddresses;
@@ -26,18 +27,22 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
+import io.netty.util.concurrent.EventExecutor;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
+import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.net.impl.ConnectionBase;
 import io.vertx.ext.web.Route;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
@@ -174,6 +179,18 @@ public final class ApiServer implements AutoCloseable {
 
     public List<Route> routes() {
         return edge.routes().router().getRoutes();
+    }
+
+    /** The heap bytes that the event loops have allocated, as a measure of their work. */
+    public long eventLoopAllocatedBytes() {
+        ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
+        long bytes = 0;
+        for (EventExecutor loop : ((VertxInternal) vertx).nettyEventLoopGroup()) {
+            bytes +=
+                    CompletableFuture.supplyAsync(threads::getCurrentThreadAllocatedBytes, loop)
+                            .join();
+        }
+        return bytes;
     }
 
     public int unsentResponses() {

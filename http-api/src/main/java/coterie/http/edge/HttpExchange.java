@@ -64,6 +64,7 @@ public final class HttpExchange implements Completable<Void> {
     private BiConsumer<HttpExchange, Problem> errorWriter = HttpExchange::sendProblemDocument;
     private @Nullable Runnable watcherCleanUp;
     private @Nullable GrantedAccess access;
+    private @Nullable SlicedBody slicedBody;
     private boolean hasRequestSlot;
     private boolean finished;
     private boolean hasEntityTag;
@@ -275,7 +276,9 @@ public final class HttpExchange implements Completable<Void> {
 
     /** Whether the response has ended or the client has disconnected. */
     public boolean isDone() {
-        return response.ended() || response.closed();
+        return response.ended()
+                || response.closed()
+                || (slicedBody != null && slicedBody.hasLastPart());
     }
 
     public HttpExchange header(CharSequence name, CharSequence value) {
@@ -335,7 +338,7 @@ public final class HttpExchange implements Completable<Void> {
             prepareHeaders(status);
             response.headers().set(HttpHeaders.CONTENT_TYPE, contentType);
             response.headers().set(HttpHeaders.CONTENT_LENGTH, Integer.toString(body.length));
-            trackUnsent(isHead ? response.end() : send(body), isHead ? 0 : body.length);
+            trackUnsent(isHead ? response.end() : send(body, true), isHead ? 0 : body.length);
         }
     }
 
@@ -351,16 +354,16 @@ public final class HttpExchange implements Completable<Void> {
                 .set(HttpHeaders.CACHE_CONTROL, hasEntityTag && status < 400 ? NO_CACHE : NO_STORE);
     }
 
-    private Future<Void> send(byte[] body) {
-        int from = 0;
-        for (; body.length - from > CHUNK_BYTES; from += CHUNK_BYTES) {
-            var _ = response.write(wrap(body, from, CHUNK_BYTES));
+    /** Sends a part of the body. */
+    Future<Void> send(byte[] part, boolean isLast) {
+        if (slicedBody == null && part.length > CHUNK_BYTES) {
+            slicedBody = new SlicedBody(response, context.nettyEventLoop(), CHUNK_BYTES);
         }
-        return response.end(wrap(body, from, body.length - from));
-    }
-
-    static Buffer wrap(byte[] body, int from, int length) {
-        return BufferInternal.buffer(Unpooled.wrappedBuffer(body, from, length));
+        if (slicedBody != null) {
+            return slicedBody.add(part, isLast);
+        }
+        Buffer buffer = BufferInternal.buffer(Unpooled.wrappedBuffer(part));
+        return isLast ? response.end(buffer) : response.write(buffer);
     }
 
     private void trackUnsent(Future<Void> sent, long bytes) {
@@ -467,7 +470,7 @@ public final class HttpExchange implements Completable<Void> {
 
     /** Sends the last part of a body of unknown length. */
     Future<Void> sendLastPart(byte[] part) {
-        Future<Void> sent = response.end(wrap(part, 0, part.length));
+        Future<Void> sent = send(part, true);
         if (request.version() == HttpVersion.HTTP_1_0) {
             // Without chunks, only the end of the connection marks the end of the body.
             sent.onComplete(_ -> framing.disconnect());

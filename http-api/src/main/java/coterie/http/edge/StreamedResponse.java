@@ -40,7 +40,7 @@ public final class StreamedResponse {
             exchange.header(HttpHeaders.CONTENT_TYPE, contentType).prepareHeaders(200);
             response.setChunked(true);
         }
-        track(response.write(HttpExchange.wrap(part, 0, part.length)), part.length);
+        track(exchange.send(part, false), part.length);
     }
 
     /** Sends the last part. If it is the only one, the response has a {@code Content-Length}. */

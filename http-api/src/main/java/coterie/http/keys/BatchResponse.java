@@ -3,6 +3,7 @@ package coterie.http.keys;
 import com.fasterxml.jackson.core.JsonGenerator;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
+import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;
 import coterie.http.edge.StreamedResponse;
 import coterie.http.edge.Subrequests;
@@ -27,6 +28,8 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
      */
     private static final long FLUSH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    private final HttpExchange exchange;
+    private final Runnable onReady;
     private final boolean isNdjson;
     private final StreamedResponse response;
     private final Runnable onEnd;
@@ -34,10 +37,20 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
     private long partStartNanos = System.nanoTime();
     private boolean isFirstResult = true;
 
+    /** The bytes rendered on the event loop since a worker last interrupted the sequence. */
+    private long inlineBytes;
+
+    /** While this is set, a worker owns {@link #part}. */
+    private boolean isRendering;
+
+    private boolean isEndPending;
+
     /**
-     * @param onReady called when the client has read some of the response
+     * @param onReady called when further results may be accepted
      */
     BatchResponse(HttpExchange exchange, boolean isNdjson, Runnable onReady, Runnable onEnd) {
+        this.exchange = exchange;
+        this.onReady = onReady;
         this.isNdjson = isNdjson;
         this.response =
                 new StreamedResponse(
@@ -47,11 +60,43 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
 
     @Override
     public boolean isReady() {
-        return !response.isFull();
+        return !isRendering && !response.isFull();
     }
 
     @Override
     public void accept(KeyResult result) {
+        long bytes = result.bytes();
+        inlineBytes += bytes;
+        if (bytes < Offload.MIN_BYTES && inlineBytes < HttpExchange.CHUNK_BYTES) {
+            send(render(result));
+            return;
+        }
+        inlineBytes = 0;
+        isRendering = true;
+        Offload.run(
+                exchange,
+                Math.max(bytes, Offload.MIN_BYTES),
+                bytes,
+                () -> render(result),
+                rendered -> {
+                    isRendering = false;
+                    exchange.runGuarded(() -> send(rendered.get()));
+                    if (isEndPending) {
+                        end();
+                    } else {
+                        onReady.run();
+                    }
+                });
+    }
+
+    private void send(byte[] bytes) {
+        if (bytes.length > 0) {
+            response.write(bytes);
+        }
+    }
+
+    /** Buffers a result, and returns the bytes that are due to be sent, if any. */
+    private byte[] render(KeyResult result) {
         append(isNdjson ? "" : isFirstResult ? "{\"results\":[" : ",");
         isFirstResult = false;
         try (JsonGenerator json = Json.FACTORY.createGenerator(part)) {
@@ -62,12 +107,14 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         append(isNdjson ? "\n" : "");
         long now = System.nanoTime();
         if (part.size() >= FLUSH_THRESHOLD_BYTES || now - partStartNanos >= FLUSH_INTERVAL_NANOS) {
-            response.write(part.toByteArray());
+            byte[] due = part.toByteArray();
             // Uses a new buffer, because one that grew for a large value would retain memory that
             // no quota counts.
             part = new ByteArrayOutputStream(FLUSH_THRESHOLD_BYTES);
             partStartNanos = now;
+            return due;
         }
+        return new byte[0];
     }
 
     private static void write(KeyResult result, JsonGenerator json) throws IOException {
@@ -85,7 +132,7 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         }
         Siblings siblings = result.siblings();
         if (siblings != null) {
-            ObjectDocument.writeSiblings(siblings, true, json);
+            ObjectDocument.writeSiblings(MapDocument.clientView(siblings), true, json);
         }
         Problem problem = result.problem();
         if (problem != null) {
@@ -101,6 +148,10 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
 
     @Override
     public void end() {
+        if (isRendering) {
+            isEndPending = true;
+            return;
+        }
         onEnd.run();
         append(isNdjson ? "" : "]}");
         response.end(part.toByteArray());

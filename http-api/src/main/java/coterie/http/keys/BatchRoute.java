@@ -6,6 +6,7 @@ import coterie.http.edge.BodyReader;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
+import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.http.edge.ReadinessGate;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,8 +52,18 @@ public record BatchRoute(
                 MAX_BYTES,
                 (bytes, body) -> {
                     Batch batch = new Batch(this, exchange);
-                    BatchBody.parse(bytes, isNdjson).forEach(batch::add);
-                    batch.run(timeoutNanos, isNdjson, body);
+                    Offload.parse(
+                            exchange,
+                            body,
+                            bytes.length,
+                            () ->
+                                    BatchBody.parse(bytes, isNdjson).stream()
+                                            .map(batch::parse)
+                                            .toList(),
+                            requests -> {
+                                requests.forEach(batch::add);
+                                batch.run(timeoutNanos, isNdjson, body);
+                            });
                 });
     }
 
@@ -74,6 +86,9 @@ public record BatchRoute(
     private interface Action {
         void start(long timeoutNanos, Consumer<KeyResult> listener);
     }
+
+    /** A parsed request, which still needs authorization and the options of its bucket. */
+    private record Parsed(@Nullable Key key, ApiOperation operation, Supplier<Action> action) {}
 
     private record Item(@Nullable Key key, ApiOperation operation, Action action)
             implements Subrequests.Subrequest<KeyResult> {
@@ -103,35 +118,66 @@ public record BatchRoute(
             this.exchange = exchange;
         }
 
-        void add(BatchBody.Entry entry) {
-            Key key = null;
-            Action action;
+        /** May run on a worker thread. */
+        Parsed parse(BatchBody.Entry entry) {
+            ApiOperation operation = entry.operation();
+            Key key;
             try {
                 key = entry.fields().ordinaryKey();
-                action = action(key, entry);
             } catch (RequestRejectedException e) {
-                KeyResult result = KeyResult.failed(key, e.problem());
-                action = (_, listener) -> listener.accept(result);
+                return new Parsed(null, operation, () -> failure(null, e));
             }
-            items.add(new Item(key, entry.operation(), action));
+            boolean isRead = operation == ApiOperation.GET;
+            try {
+                ContextTokens.ClientContext context =
+                        ContextTokens.decodeOptional(
+                                key, entry.fields().optional("context"), "context");
+                KeyWrite write = parseWrite(key, entry);
+                return new Parsed(key, operation, () -> action(key, isRead, context, write));
+            } catch (RequestRejectedException e) {
+                return new Parsed(
+                        key,
+                        operation,
+                        () -> {
+                            // A missing role or a bad header takes precedence.
+                            var _ = authorizeAndGetOptions(key, isRead);
+                            return failure(key, e);
+                        });
+            }
         }
 
-        private Action action(Key key, BatchBody.Entry entry) {
-            boolean isRead = entry.operation() == ApiOperation.GET;
+        void add(Parsed request) {
+            Action action;
+            try {
+                action = request.action().get();
+            } catch (RequestRejectedException e) {
+                action = failure(request.key(), e);
+            }
+            items.add(new Item(request.key(), request.operation(), action));
+        }
+
+        private static Action failure(@Nullable Key key, RequestRejectedException rejection) {
+            KeyResult result = KeyResult.failed(key, rejection.problem());
+            return (_, listener) -> listener.accept(result);
+        }
+
+        private RequestHeaders authorizeAndGetOptions(Key key, boolean isRead) {
             RequestFilter.requireRole(
                     exchange, isRead ? Grant.Role.READ : Grant.Role.WRITE, key.bucket());
-            RequestHeaders options =
-                    optionsCache.computeIfAbsent(
-                            new OptionsCacheKey(
-                                    key.bucket(), isRead ? RequestKind.READ : RequestKind.WRITE),
-                            cacheKey ->
-                                    route.keyOperations()
-                                            .parseOptions(
-                                                    exchange, cacheKey.bucket(), cacheKey.kind()));
-            ContextTokens.ClientContext context =
-                    ContextTokens.decodeOptional(
-                            key, entry.fields().optional("context"), "context");
-            KeyWrite write = parseWrite(key, entry);
+            return optionsCache.computeIfAbsent(
+                    new OptionsCacheKey(
+                            key.bucket(), isRead ? RequestKind.READ : RequestKind.WRITE),
+                    cacheKey ->
+                            route.keyOperations()
+                                    .parseOptions(exchange, cacheKey.bucket(), cacheKey.kind()));
+        }
+
+        private Action action(
+                Key key,
+                boolean isRead,
+                ContextTokens.@Nullable ClientContext context,
+                KeyWrite write) {
+            RequestHeaders options = authorizeAndGetOptions(key, isRead);
             return isRead
                     ? (timeoutNanos, listener) ->
                             route.keyOperations()

@@ -3,6 +3,7 @@ package coterie.http.keys;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestRejectedException;
@@ -16,8 +17,11 @@ import coterie.replication.api.FeedRequest;
 import coterie.storage.ChangeFilter;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.Counter;
-import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Handles {@code /v1/changes/{bucket}}: a change feed, as pages or as Server-Sent Events. */
@@ -27,6 +31,7 @@ public final class ChangesRoute {
     private static final long STREAM_WAIT_NANOS = 10_000_000_000L;
 
     private final Watches watches;
+    private final EventDocuments documents = new EventDocuments();
     private final Counter events;
     private final Counter expiredCursors;
 
@@ -87,21 +92,24 @@ public final class ChangesRoute {
         return text;
     }
 
-    private static byte[] body(FeedOutcome.Events page, String cursor, boolean isStream) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        Consumer<String> text = part -> out.writeBytes(part.getBytes(UTF_8));
+    private static byte[] body(
+            FeedOutcome.Events page, EventDocuments.Page events, String cursor, boolean isStream) {
+        List<byte[]> parts = new ArrayList<>();
+        Consumer<String> text = part -> parts.add(part.getBytes(UTF_8));
         String end = "\"cursor\":\"" + cursor + "\",\"caughtUp\":" + page.isCaughtUp() + "}";
         text.accept(isStream ? "" : "{\"events\":[");
         for (int i = 0; i < page.events().size(); i++) {
             text.accept(isStream ? "event: change\ndata: " : i == 0 ? "" : ",");
-            out.writeBytes(ObjectDocument.toJson(page.events().get(i)));
+            parts.add(events.documents().get(i).json());
             text.accept(isStream ? "\n\n" : "");
         }
         text.accept(
                 isStream
                         ? "event: cursor\nid: " + cursor + "\ndata: {" + end + "\n\n"
                         : "]," + end);
-        return out.toByteArray();
+        ByteBuffer body = ByteBuffer.allocate(parts.stream().mapToInt(part -> part.length).sum());
+        parts.forEach(body::put);
+        return body.array();
     }
 
     /** One request, with one page in memory at a time. Confined to the exchange's loop. */
@@ -122,10 +130,7 @@ public final class ChangesRoute {
         }
 
         void fetch(FeedRequest request) {
-            Consumer<FeedOutcome> listener =
-                    outcome ->
-                            exchange.runOnEventLoop(
-                                    sizeBytes(outcome), () -> onFetched(request, outcome));
+            Consumer<FeedOutcome> listener = outcome -> onFetched(request, outcome);
             watches.admission()
                     .admit(
                             exchange,
@@ -134,28 +139,41 @@ public final class ChangesRoute {
                             _ -> cancel = watches.feeds().changes(request, listener));
         }
 
-        private static long sizeBytes(FeedOutcome outcome) {
-            return outcome instanceof FeedOutcome.Events page
-                    ? page.events().stream().mapToLong(FeedOutcome.Event::sizeBytes).sum()
-                    : 0;
-        }
-
+        /** Called on any thread. */
         private void onFetched(FeedRequest request, FeedOutcome outcome) {
-            if (exchange.isDone()) {
-                exchange.abandon();
-                return;
-            }
-            exchange.requireAccess();
             switch (outcome) {
-                case FeedOutcome.Events page -> send(request, page);
+                case FeedOutcome.Events page -> {
+                    EventDocuments.Page shared = documents.of(page.events());
+                    Offload.render(
+                            exchange,
+                            shared.bytes(),
+                            shared.ownBytes(),
+                            () ->
+                                    body(
+                                            page,
+                                            shared,
+                                            cursor(page, request.filter()),
+                                            stream != null),
+                            body -> send(request, page, body));
+                }
                 case FeedOutcome.Rejection rejection ->
-                        exchange.sendProblem(problem(rejection, request.filter().bucket()));
-                case Failure failure -> exchange.sendProblem(FailureMapper.problem(failure, false));
+                        fail(() -> problem(rejection, request.filter().bucket()));
+                case Failure failure -> fail(() -> FailureMapper.problem(failure, false));
             }
         }
 
-        private void send(FeedRequest request, FeedOutcome.Events page) {
-            byte[] body = body(page, cursor(page, request.filter()), stream != null);
+        private void fail(Supplier<Problem> problem) {
+            exchange.runOnEventLoop(() -> {
+                exchange.requireAccess();
+                exchange.sendProblem(problem.get());
+            });
+        }
+
+        private void send(FeedRequest request, FeedOutcome.Events page, byte[] body) {
+            exchange.requireAccess();
+            if (body.length >= HttpExchange.CHUNK_BYTES) {
+                exchange.requireResponseCapacity();
+            }
             events.increment(page.events().size());
             if (stream == null) {
                 exchange.end(200, HttpExchange.JSON_TYPE, body);

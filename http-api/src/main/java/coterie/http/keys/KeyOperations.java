@@ -199,7 +199,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
     }
 
     private KeyResult result(Key key, ReadOutcome.Read read) {
-        Siblings siblings = MapDocument.clientView(read.siblings());
+        Siblings siblings = read.siblings();
         String context =
                 siblings.context().isEmpty()
                         ? null
@@ -211,7 +211,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
             return new KeyResult(404, key, context, null, problem);
         }
         return new KeyResult(
-                siblings.values().size() == 1 ? 200 : 300, key, context, siblings, null);
+                MapDocument.isSingleValue(siblings) ? 200 : 300, key, context, siblings, null);
     }
 
     KeyResult result(Key key, KeyWrite action, RequestHeaders options, WriteOutcome outcome) {

@@ -46,6 +46,6 @@ record KeyResult(
 
     @Override
     public long bytes() {
-        return siblings == null ? 0 : siblings.sizeBytes();
+        return siblings == null ? 0 : siblings.heapBytes();
     }
 }

@@ -5,6 +5,7 @@ import coterie.http.edge.BodyReader;
 import coterie.http.edge.Expiry;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.KeyPath;
+import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestRejectedException;
@@ -44,6 +45,7 @@ public final class KeyRoutes {
     private final ClusterView cluster;
     private final AdmissionControl admission;
     private final Watches watches;
+    private final WatchReads<ReadOutcome> watchReads = new WatchReads<>();
     private final ContentReader contentReader;
 
     public KeyRoutes(
@@ -107,17 +109,14 @@ public final class KeyRoutes {
             ContextTokens.@Nullable ClientContext context,
             RequestHeaders options,
             long waitNanos) {
-        watches.<ReadOutcome>watch(
+        watches.watch(
                 exchange,
-                key,
-                false,
+                watchReads,
+                new WatchReads.Query(key, options, options.timeoutNanos()),
                 waitNanos,
                 (timeoutNanos, listener) ->
                         keyOperations.get(key, context, options, timeoutNanos, null, listener),
-                outcome ->
-                        outcome instanceof ReadOutcome.Read read
-                                && ReadResponseWriter.isUnchanged(exchange, key, read.siblings()),
-                outcome -> respond(exchange, key, options, outcome));
+                outcome -> prepare(exchange, key, options, outcome));
     }
 
     private void respondOnLoop(
@@ -142,13 +141,32 @@ public final class KeyRoutes {
             exchange.abandon();
             return;
         }
-        switch (outcome) {
+        if (outcome instanceof ReadOutcome.Read read
+                && read.siblings().heapBytes() >= Offload.MIN_BYTES
+                && !ReadResponseWriter.isVerbatim(exchange, read.siblings())) {
+            Offload.render(
+                    exchange,
+                    read.siblings().heapBytes(),
+                    () -> prepare(exchange, key, options, outcome).send(),
+                    Runnable::run);
+        } else {
+            prepare(exchange, key, options, outcome).send().run();
+        }
+    }
+
+    private PreparedResponse prepare(
+            HttpExchange exchange, Key key, RequestHeaders options, ReadOutcome outcome) {
+        return switch (outcome) {
             case ReadOutcome.Read read ->
-                    ReadResponseWriter.write(
+                    ReadResponseWriter.prepare(
                             exchange, key, read, cluster.metadata().strong().isInUse());
             case Failure failure ->
-                    exchange.sendProblem(keyOperations.problem(key, options, failure, false));
-        }
+                    new PreparedResponse(
+                            false,
+                            () ->
+                                    exchange.sendProblem(
+                                            keyOperations.problem(key, options, failure, false)));
+        };
     }
 
     public void put(HttpExchange exchange, RequestTarget target) {
@@ -187,18 +205,18 @@ public final class KeyRoutes {
                 exchange,
                 MapUpdateBody.maxBytes(contentReader.maxValueBytes()),
                 (json, body) ->
-                        write(
+                        Offload.parse(
                                 exchange,
-                                key,
-                                keyOperations.parseMapUpdate(
-                                        key,
-                                        json,
-                                        requestId,
-                                        contentReader.maxValueBytes(),
-                                        isForced),
-                                context,
-                                options,
-                                body));
+                                body,
+                                json.length,
+                                () ->
+                                        keyOperations.parseMapUpdate(
+                                                key,
+                                                json,
+                                                requestId,
+                                                contentReader.maxValueBytes(),
+                                                isForced),
+                                update -> write(exchange, key, update, context, options, body)));
     }
 
     /** Changes a value's expiry, by reading the value and writing it with the read's context. */

@@ -2,8 +2,10 @@ package coterie.http.keys;
 
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Json;
 import coterie.http.edge.KeyPath;
 import coterie.http.edge.Numbers;
+import coterie.http.edge.Offload;
 import coterie.http.edge.PercentEncoding;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
@@ -33,6 +35,7 @@ public final class ListRoute {
 
     private static final int DEFAULT_LIMIT = 1_000;
     private static final int DEFAULT_RANGE_LIMIT = 100;
+    private static final int KEY_OVERHEAD_BYTES = 16;
     private static final Set<String> PARAMETERS =
             Set.of("prefix", "after", "limit", "values", "from", "before", "partition", "reverse");
     private static final byte[] NO_PREFIX = {};
@@ -124,15 +127,19 @@ public final class ListRoute {
     private void send(HttpExchange exchange, RangeOutcome outcome) {
         switch (outcome) {
             case RangeOutcome.Page page ->
-                    exchange.runOnEventLoop(
-                            page.entries().stream().mapToLong(RangeOutcome.Entry::sizeBytes).sum(),
-                            () -> {
-                                if (exchange.isDone()) {
-                                    exchange.abandon();
-                                    return;
-                                }
+                    Offload.render(
+                            exchange,
+                            page.entries().stream()
+                                    .mapToLong(entry ->
+                                            ObjectDocument.weightBytes(
+                                                    entry.key(),
+                                                    entry.ordinaryValue(),
+                                                    entry.strongValue()))
+                                    .sum(),
+                            () -> ObjectDocument.toJson(page),
+                            json -> {
                                 addCoordinatorHeaders(exchange);
-                                exchange.end(200, RANGE_TYPE, ObjectDocument.toJson(page));
+                                exchange.end(200, RANGE_TYPE, json);
                             });
             case Failure failure -> exchange.runOnEventLoop(() -> respond(exchange, failure));
         }
@@ -192,16 +199,25 @@ public final class ListRoute {
 
     private static void respond(HttpExchange exchange, ListOutcome outcome) {
         switch (outcome) {
-            case ListOutcome.Listed listed -> {
-                Map<String, Object> document = new LinkedHashMap<>();
-                document.put("keys", listed.keys().stream().map(PercentEncoding::encode).toList());
-                byte[] next = listed.next();
-                if (next != null) {
-                    document.put("next", PercentEncoding.encode(next));
-                }
-                exchange.sendJson(200, document);
-            }
+            case ListOutcome.Listed listed ->
+                    Offload.render(
+                            exchange,
+                            listed.keys().stream()
+                                    .mapToLong(key -> KEY_OVERHEAD_BYTES + key.length)
+                                    .sum(),
+                            () -> toJson(listed),
+                            json -> exchange.end(200, HttpExchange.JSON_TYPE, json));
             case Failure failure -> exchange.sendProblem(FailureMapper.problem(failure, false));
         }
+    }
+
+    private static byte[] toJson(ListOutcome.Listed listed) {
+        Map<String, Object> document = new LinkedHashMap<>();
+        document.put("keys", listed.keys().stream().map(PercentEncoding::encode).toList());
+        byte[] next = listed.next();
+        if (next != null) {
+            document.put("next", PercentEncoding.encode(next));
+        }
+        return Json.bytes(document);
     }
 }

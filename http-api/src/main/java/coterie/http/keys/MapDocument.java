@@ -49,6 +49,14 @@ public final class MapDocument {
         return Siblings.of(siblings.context(), visible);
     }
 
+    /** Whether the {@link #clientView} has exactly one sibling, without rendering it. */
+    static boolean isSingleValue(Siblings siblings) {
+        return siblings.hasMapEntries()
+                ? siblings.values().stream()
+                        .allMatch(sibling -> sibling.value().isMapEntry() || sibling.isTombstone())
+                : siblings.values().size() == 1;
+    }
+
     private static byte[] toJson(MapView map) {
         Map<String, Object> document = new LinkedHashMap<>();
         if (!map.counters().isEmpty()) {

@@ -38,7 +38,18 @@ public final class ObjectDocument {
 
     public static final String CONTENT_TYPE = "application/vnd.coterie.object+json";
 
+    private static final int ENTRY_OVERHEAD_BYTES = 256;
+
     private ObjectDocument() {}
+
+    /** Estimates the memory of a key's state, and thereby the work of serializing it. */
+    static long weightBytes(
+            Key key, ReadOutcome.@Nullable Read read, StrongOutcome.@Nullable Found found) {
+        return ENTRY_OVERHEAD_BYTES
+                + key.bytes().length
+                + (read == null ? 0 : read.siblings().heapBytes())
+                + (found == null ? 0 : found.content().sizeBytes());
+    }
 
     /**
      * The document of an ordinary key.

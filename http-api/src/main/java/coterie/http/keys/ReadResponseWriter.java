@@ -15,6 +15,7 @@ import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import io.vertx.core.http.HttpHeaders;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -50,35 +51,57 @@ final class ReadResponseWriter {
 
     private ReadResponseWriter() {}
 
-    static void write(
+    /**
+     * Whether the response is a stored value as it is, so that {@link #prepare} has little to do.
+     */
+    static boolean isVerbatim(HttpExchange exchange, Siblings stored) {
+        return !stored.hasMapEntries() && !shouldSendDocument(exchange, singleValue(stored));
+    }
+
+    /** Does the work that grows with the values, on any thread. */
+    static PreparedResponse prepare(
             HttpExchange exchange, Key key, ReadOutcome.Read read, boolean hasStrongKeys) {
-        boolean isSiblingsRoute = isSiblingsRoute(exchange);
         Siblings siblings = MapDocument.clientView(read.siblings());
-        exchange.header(HttpHeaders.VARY, VARY_HEADERS);
-        addReceiptHeaders(exchange, read.receipt());
         String token = ContextTokens.encode(key, siblings.context(), read.latestWriteMillis());
-        if (!siblings.context().isEmpty()) {
-            exchange.header(RequestHeaders.CONTEXT, token);
-        }
         if (siblings.isAbsent()) {
-            exchange.sendProblem(notFound(key, siblings, hasStrongKeys).withKey(key));
-            return;
+            // A client that sends no entity tag is assumed to have no value.
+            return new PreparedResponse(
+                    !exchange.headers().contains(HttpHeaders.IF_NONE_MATCH),
+                    () -> {
+                        addReadHeaders(exchange, read, token);
+                        exchange.sendProblem(notFound(key, siblings, hasStrongKeys).withKey(key));
+                    });
         }
         Content singleValue = singleValue(siblings);
         boolean asDocument = shouldSendDocument(exchange, singleValue);
         String tag = EntityTag.of(key, siblings, asDocument);
-        exchange.entityTag(tag);
-        Expiry.addResponseHeader(exchange, singleValue);
-        int status = singleValue != null || isSiblingsRoute ? 200 : 300;
-        if ((status == 200 || exchange.telemetry().isWatch())
-                && respondToPreconditions(exchange, tag)) {
-            return;
-        }
-        if (singleValue != null && !asDocument) {
-            endSandboxed(exchange, singleValue);
-        } else {
-            byte[] body = ObjectDocument.toJson(key, token, siblings);
-            exchange.end(status, OBJECT_TYPE, body);
+        int status = singleValue != null || isSiblingsRoute(exchange) ? 200 : 300;
+        boolean isConditional = status == 200 || exchange.telemetry().isWatch();
+        boolean isUnchanged = isConditional && HeaderValues.matchesIfNoneMatch(exchange, tag);
+        byte[] document =
+                asDocument && !isUnchanged ? ObjectDocument.toJson(key, token, siblings) : null;
+        return new PreparedResponse(
+                isUnchanged,
+                () -> {
+                    addReadHeaders(exchange, read, token);
+                    exchange.entityTag(tag);
+                    Expiry.addResponseHeader(exchange, singleValue);
+                    if (isConditional && respondToPreconditions(exchange, tag)) {
+                        return;
+                    }
+                    if (document != null) {
+                        exchange.end(status, OBJECT_TYPE, document);
+                    } else {
+                        endSandboxed(exchange, Objects.requireNonNull(singleValue));
+                    }
+                });
+    }
+
+    private static void addReadHeaders(HttpExchange exchange, ReadOutcome.Read read, String token) {
+        exchange.header(HttpHeaders.VARY, VARY_HEADERS);
+        addReceiptHeaders(exchange, read.receipt());
+        if (!read.siblings().context().isEmpty()) {
+            exchange.header(RequestHeaders.CONTEXT, token);
         }
     }
 
@@ -105,22 +128,6 @@ final class ReadResponseWriter {
                 || AcceptHeader.prefersObjectDocument(
                         HeaderValues.joinedValues(exchange, HttpHeaders.ACCEPT),
                         singleValue.contentType());
-    }
-
-    /**
-     * Whether the watching client already has these siblings. A client that sends no entity tag is
-     * assumed to have no value.
-     */
-    static boolean isUnchanged(HttpExchange exchange, Key key, Siblings stored) {
-        Siblings siblings = MapDocument.clientView(stored);
-        return siblings.isAbsent()
-                ? !exchange.headers().contains(HttpHeaders.IF_NONE_MATCH)
-                : HeaderValues.matchesIfNoneMatch(
-                        exchange,
-                        EntityTag.of(
-                                key,
-                                siblings,
-                                shouldSendDocument(exchange, singleValue(siblings))));
     }
 
     static Problem notFound(Key key, Siblings siblings, boolean hasStrongKeys) {

@@ -38,6 +38,7 @@ public final class StrongKeyRoutes {
     private final RequestMeter meter;
     private final StrongKeyAdmission admission;
     private final Watches watches;
+    private final WatchReads<StrongOutcome> watchReads = new WatchReads<>();
     private final ContentReader contentReader;
 
     public StrongKeyRoutes(
@@ -100,19 +101,24 @@ public final class StrongKeyRoutes {
     }
 
     private void watch(HttpExchange exchange, StrongRequest read, long waitNanos) {
-        watches.<StrongOutcome>watch(
+        watches.watch(
                 exchange,
-                read.key(),
-                true,
+                watchReads,
+                new WatchReads.Query(read.key(), null, read.timeoutNanos()),
                 waitNanos,
                 (timeoutNanos, listener) -> keys.execute(read.withTimeout(timeoutNanos), listener),
                 outcome ->
-                        outcome instanceof StrongOutcome.Found found
-                                ? HeaderValues.matchesIfNoneMatch(
-                                        exchange, StrongKeyHeaders.entityTag(found.version()))
-                                : outcome instanceof StrongOutcome.Absent
-                                        && !exchange.headers().contains(HttpHeaders.IF_NONE_MATCH),
-                outcome -> respond(exchange, read, outcome));
+                        new PreparedResponse(
+                                isUnchanged(exchange, outcome),
+                                () -> respond(exchange, read, outcome)));
+    }
+
+    private static boolean isUnchanged(HttpExchange exchange, StrongOutcome outcome) {
+        return outcome instanceof StrongOutcome.Found found
+                ? HeaderValues.matchesIfNoneMatch(
+                        exchange, StrongKeyHeaders.entityTag(found.version()))
+                : outcome instanceof StrongOutcome.Absent
+                        && !exchange.headers().contains(HttpHeaders.IF_NONE_MATCH);
     }
 
     public void put(HttpExchange exchange, RequestTarget target) {

@@ -6,6 +6,7 @@ import coterie.http.edge.BodyReader;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
+import coterie.http.edge.Offload;
 import coterie.http.edge.PercentEncoding;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
@@ -23,11 +24,13 @@ import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.metadata.Grant;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.strong.register.FencingToken;
+import coterie.replication.strong.transaction.TransactionRecord;
 import coterie.ring.Key;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles {@code /v1/transactions/{id}} and {@code /v1/snapshot}: atomic writes and reads of
@@ -49,36 +52,42 @@ public record TransactionRoutes(
         BodyReader.readAndRetain(
                 exchange,
                 TransactionRequest.MAX_DOCUMENT_BYTES,
-                (bytes, body) -> {
-                    TransactionRequest request =
-                            new TransactionRequest(
-                                    id,
-                                    MultiKeyBody.parseTransactionParts(
-                                            bytes,
-                                            maxValueBytes,
-                                            (expiry, bucket) -> expiry.resolve(cluster, bucket)),
-                                    fencingToken,
-                                    timeoutNanos);
-                    // A key that is only checked needs the write role too, because the transaction
-                    // blocks other writers of that key.
-                    request.parts()
-                            .forEach(part ->
-                                    RequestFilter.requireRole(
-                                            exchange, Grant.Role.WRITE, part.key().bucket()));
-                    Consumer<TransactionOutcome> onOutcome =
-                            outcome -> {
-                                body.release();
-                                exchange.runOnEventLoop(() -> respond(exchange, request, outcome));
-                            };
-                    admission.admit(
-                            exchange,
-                            timeoutNanos,
-                            body,
-                            fencingToken,
-                            onOutcome::accept,
-                            remainingNanos ->
-                                    keys.transact(request.withTimeout(remainingNanos), onOutcome));
-                });
+                (bytes, body) ->
+                        Offload.parse(
+                                exchange,
+                                body,
+                                bytes.length,
+                                () -> parse(id, bytes, fencingToken, timeoutNanos),
+                                request -> submit(exchange, request, body)));
+    }
+
+    private TransactionRequest parse(
+            String id, byte[] body, @Nullable FencingToken fencingToken, long timeoutNanos) {
+        List<TransactionRequest.Part> parts =
+                MultiKeyBody.parseTransactionParts(
+                        body, maxValueBytes, (expiry, bucket) -> expiry.resolve(cluster, bucket));
+        return TransactionRecord.withDigest(
+                new TransactionRequest(id, parts, fencingToken, timeoutNanos));
+    }
+
+    private void submit(HttpExchange exchange, TransactionRequest request, BodyReader body) {
+        // A key that is only checked needs the write role too, because the transaction
+        // blocks other writers of that key.
+        request.parts()
+                .forEach(part ->
+                        RequestFilter.requireRole(exchange, Grant.Role.WRITE, part.key().bucket()));
+        Consumer<TransactionOutcome> onOutcome =
+                outcome -> {
+                    body.release();
+                    exchange.runOnEventLoop(() -> respond(exchange, request, outcome));
+                };
+        admission.admit(
+                exchange,
+                request.timeoutNanos(),
+                body,
+                request.fencingToken(),
+                onOutcome::accept,
+                remainingNanos -> keys.transact(request.withTimeout(remainingNanos), onOutcome));
     }
 
     private static String id(String path) {
@@ -158,26 +167,33 @@ public record TransactionRoutes(
     public void snapshot(HttpExchange exchange, RequestTarget target) {
         long timeoutNanos = timeoutNanos(exchange, target);
         StrongKeyHeaders.rejectFencingToken(exchange.headers());
-        BodyReader.read(
+        BodyReader.readAndRetain(
                 exchange,
                 TransactionRequest.MAX_DOCUMENT_BYTES,
-                body -> {
-                    List<Key> requestedKeys = MultiKeyBody.parseSnapshotKeys(body);
-                    requestedKeys.forEach(key ->
-                            RequestFilter.requireRole(exchange, Grant.Role.READ, key.bucket()));
-                    Consumer<SnapshotOutcome> onOutcome =
-                            outcome ->
-                                    exchange.runOnEventLoop(
-                                            () -> respond(exchange, requestedKeys, outcome));
-                    admission.admit(
-                            exchange,
-                            timeoutNanos,
-                            null,
-                            null,
-                            onOutcome::accept,
-                            remainingNanos ->
-                                    keys.snapshot(requestedKeys, remainingNanos, onOutcome));
-                });
+                (bytes, body) ->
+                        Offload.parse(
+                                exchange,
+                                body,
+                                bytes.length,
+                                () -> MultiKeyBody.parseSnapshotKeys(bytes),
+                                requestedKeys -> {
+                                    body.release();
+                                    readSnapshot(exchange, requestedKeys, timeoutNanos);
+                                }));
+    }
+
+    private void readSnapshot(HttpExchange exchange, List<Key> requestedKeys, long timeoutNanos) {
+        requestedKeys.forEach(
+                key -> RequestFilter.requireRole(exchange, Grant.Role.READ, key.bucket()));
+        Consumer<SnapshotOutcome> onOutcome =
+                outcome -> exchange.runOnEventLoop(() -> respond(exchange, requestedKeys, outcome));
+        admission.admit(
+                exchange,
+                timeoutNanos,
+                null,
+                null,
+                onOutcome::accept,
+                remainingNanos -> keys.snapshot(requestedKeys, remainingNanos, onOutcome));
     }
 
     private static void respond(
@@ -188,10 +204,13 @@ public record TransactionRoutes(
         }
         switch (outcome) {
             case SnapshotOutcome.Taken snapshot ->
-                    exchange.end(
-                            200,
-                            Json.CONTENT_TYPE,
-                            ObjectDocument.toJson(requestedKeys, snapshot.values()));
+                    Offload.render(
+                            exchange,
+                            snapshot.values().values().stream()
+                                    .mapToLong(found -> found.content().sizeBytes())
+                                    .sum(),
+                            () -> ObjectDocument.toJson(requestedKeys, snapshot.values()),
+                            json -> exchange.end(200, Json.CONTENT_TYPE, json));
             case SnapshotOutcome.TooLarge _ ->
                     exchange.sendProblem(
                             MultiKeyBody.tooLarge(

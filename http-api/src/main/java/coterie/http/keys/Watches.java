@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.VersionGate;
@@ -13,14 +14,13 @@ import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.ring.Key;
 import coterie.storage.Stamp;
 import coterie.text.Quantities;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Admits requests that wait for a change, and implements the watch of a single key. */
@@ -51,6 +51,16 @@ public record Watches(
         return wait.toNanos();
     }
 
+    /**
+     * Rounds the end of a wait up, by at most 2% of the wait and an eighth of the timeout. Idle
+     * watches then end and are renewed in groups, which share wake-ups and network writes. Those
+     * cost more than the requests themselves.
+     */
+    static long deadlineNanos(long nowNanos, long waitNanos, long timeoutNanos) {
+        long step = Long.highestOneBit(Math.max(1, Math.min(waitNanos / 50, timeoutNanos / 8)));
+        return Math.ceilDiv(nowNanos + waitNanos, step) * step;
+    }
+
     /** Counts the request as a watcher, and ends it when the node stops. */
     void admit(HttpExchange exchange, Runnable cleanUp) {
         Runnable[] unsubscribe = {() -> {}};
@@ -71,18 +81,17 @@ public record Watches(
      * expires.
      *
      * @param read takes the timeout, and calls its listener on any thread
-     * @param respond called on the exchange's event loop
+     * @param prepare called on any thread
      */
     <T> void watch(
             HttpExchange exchange,
-            Key key,
-            boolean isStrong,
+            WatchReads<T> reads,
+            WatchReads.Query query,
             long waitNanos,
             BiConsumer<Long, Consumer<T>> read,
-            Predicate<T> isUnchanged,
-            Consumer<T> respond) {
+            Function<T, PreparedResponse> prepare) {
         VersionGate.require(cluster, ClusterVersion.V0_3, WAIT);
-        Watch<T> watch = new Watch<>(this, exchange, key, isStrong, read, isUnchanged, respond);
+        Watch<T> watch = new Watch<>(this, exchange, reads, query, read, prepare);
         admit(exchange, watch::stop);
         exchange.telemetry().markAsWatch();
         watch.start(waitNanos);
@@ -92,12 +101,10 @@ public record Watches(
     private static final class Watch<T> {
         private final Watches watches;
         private final HttpExchange exchange;
-        private final Key key;
-        private final boolean isStrong;
-        private final long timeoutNanos;
+        private final WatchReads<T> reads;
+        private final WatchReads.Query query;
         private final BiConsumer<Long, Consumer<T>> read;
-        private final Predicate<T> isUnchanged;
-        private final Consumer<T> respond;
+        private final Function<T, PreparedResponse> prepare;
         private long timer = -1;
         private long deadlineNanos;
         private @Nullable Runnable cancelAtReplicas;
@@ -109,27 +116,25 @@ public record Watches(
         Watch(
                 Watches watches,
                 HttpExchange exchange,
-                Key key,
-                boolean isStrong,
+                WatchReads<T> reads,
+                WatchReads.Query query,
                 BiConsumer<Long, Consumer<T>> read,
-                Predicate<T> isUnchanged,
-                Consumer<T> respond) {
+                Function<T, PreparedResponse> prepare) {
             this.watches = watches;
             this.exchange = exchange;
-            this.key = key;
-            this.isStrong = isStrong;
-            this.timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
+            this.reads = reads;
+            this.query = query;
             this.read = read;
-            this.isUnchanged = isUnchanged;
-            this.respond = respond;
+            this.prepare = prepare;
         }
 
         void start(long waitNanos) {
-            deadlineNanos = System.nanoTime() + waitNanos;
+            long now = System.nanoTime();
+            deadlineNanos = deadlineNanos(now, waitNanos, query.timeoutNanos());
             timer =
                     exchange.context()
                             .setTimer(
-                                    Math.max(1, waitNanos / 1_000_000),
+                                    Math.ceilDiv(deadlineNanos - now, 1_000_000),
                                     _ ->
                                             exchange.runGuarded(() -> {
                                                 hasWaitExpired = true;
@@ -155,31 +160,39 @@ public record Watches(
                 // can wake are queued instead of shed.
                 watches.admission.admit(
                         exchange,
-                        timeoutNanos + MAX_WAIT.toNanos(),
+                        query.timeoutNanos() + MAX_WAIT.toNanos(),
                         null,
-                        _ ->
-                                read.accept(
-                                        timeoutNanos,
-                                        result ->
-                                                exchange.runOnEventLoop(
-                                                        sizeBytes(result),
-                                                        () -> onResult(result, isFinalRead))));
+                        _ -> startRead(isFinalRead));
             }
+        }
+
+        private void startRead(boolean isFinalRead) {
+            reads.read(
+                    query,
+                    read,
+                    (result, sharers) ->
+                            Offload.render(
+                                    exchange,
+                                    sizeBytes(result),
+                                    sizeBytes(result) / sharers,
+                                    () -> prepare.apply(result),
+                                    response -> onResult(result, response, isFinalRead)),
+                    failure -> exchange.runOnEventLoop(() -> exchange.handleFailure(failure)));
         }
 
         private static long sizeBytes(Object result) {
             return switch (result) {
-                case ReadOutcome.Read read -> read.siblings().sizeBytes();
+                case ReadOutcome.Read read -> read.siblings().heapBytes();
                 case StrongOutcome.Found found -> found.content().sizeBytes();
                 default -> 0;
             };
         }
 
-        private void onResult(T result, boolean isFinalRead) {
+        private void onResult(T result, PreparedResponse response, boolean isFinalRead) {
             exchange.requireAccess();
             isReading = false;
-            if (isFinalRead || !isUnchanged.test(result)) {
-                respond.accept(result);
+            if (isFinalRead || !response.isUnchanged()) {
+                response.send().run();
             } else if (needsReread) {
                 triggerRead();
             } else if (cancelAtReplicas == null && !isStopped) {
@@ -194,10 +207,10 @@ public record Watches(
         private void awaitChange(T result) {
             cancelAtReplicas =
                     watches.feeds.watch(
-                            key,
-                            isStrong,
+                            query.key(),
+                            query.isStrong(),
                             result instanceof ReadOutcome.Read found
-                                    ? Stamp.of(key, found.siblings())
+                                    ? Stamp.of(query.key(), found.siblings())
                                     : null,
                             Math.max(1, deadlineNanos - System.nanoTime()),
                             () -> exchange.runOnEventLoop(this::triggerRead));

@@ -15,9 +15,14 @@ import org.jspecify.annotations.Nullable;
  * @param parts 1 to {@value #MAX_KEYS}, for distinct keys; sorted by key
  * @param fencingToken the request's fencing token, or null
  * @param timeoutNanos the timeout, counted from when the node accepts the request
+ * @param digest the hash of the id and the parts, or null if the coordinator has to compute it
  */
 public record TransactionRequest(
-        String id, List<Part> parts, @Nullable FencingToken fencingToken, long timeoutNanos) {
+        String id,
+        List<Part> parts,
+        @Nullable FencingToken fencingToken,
+        long timeoutNanos,
+        @Nullable Long digest) {
 
     /** The maximum number of keys in a transaction or a snapshot. */
     public static final int MAX_KEYS = 128;
@@ -35,6 +40,11 @@ public record TransactionRequest(
         parts = parts.stream().sorted(Comparator.comparing(Part::key)).toList();
     }
 
+    public TransactionRequest(
+            String id, List<Part> parts, @Nullable FencingToken fencingToken, long timeoutNanos) {
+        this(id, parts, fencingToken, timeoutNanos, null);
+    }
+
     /**
      * The condition on one key, and its new value.
      *
@@ -50,6 +60,6 @@ public record TransactionRequest(
     }
 
     public TransactionRequest withTimeout(long nanos) {
-        return new TransactionRequest(id, parts, fencingToken, nanos);
+        return new TransactionRequest(id, parts, fencingToken, nanos, digest);
     }
 }

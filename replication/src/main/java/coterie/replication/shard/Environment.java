@@ -14,7 +14,7 @@ public interface Environment {
 
     /**
      * A monotonic clock in nanoseconds from an arbitrary origin, which keeps running while the
-     * machine sleeps. This is the only thread-safe method.
+     * machine sleeps. Only the two clocks are thread-safe.
      */
     long nanos();
 

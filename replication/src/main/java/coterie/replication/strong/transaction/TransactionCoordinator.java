@@ -70,7 +70,8 @@ final class TransactionCoordinator {
         this.recordStore = new TransactionRecordStore(scope, request.id());
         this.intents = new IntentResolver(scope);
         this.acquiresInOrder = request.parts().size() == 1;
-        this.requestDigest = TransactionRecord.digestOf(request);
+        this.requestDigest =
+                request.digest() != null ? request.digest() : TransactionRecord.digestOf(request);
     }
 
     /** Most ids are new, so the record is read only if creating it fails. */

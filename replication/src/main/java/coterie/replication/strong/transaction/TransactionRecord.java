@@ -86,6 +86,16 @@ public record TransactionRecord(long digest, Version attempt, Status status, Lis
         return RequestId.hash(request.id(), out.toBytes()).getLong();
     }
 
+    /** Hashes the values on the calling thread, so that the coordinating shard need not. */
+    public static TransactionRequest withDigest(TransactionRequest request) {
+        return new TransactionRequest(
+                request.id(),
+                request.parts(),
+                request.fencingToken(),
+                request.timeoutNanos(),
+                digestOf(request));
+    }
+
     TransactionRecord withStatus(Status newStatus) {
         return new TransactionRecord(digest, attempt, newStatus, keys);
     }
