@@ -7,6 +7,7 @@ import coterie.dynamodb.request.RequestParser;
 import coterie.dynamodb.store.Futures;
 import coterie.dynamodb.store.JobRunner;
 import coterie.dynamodb.store.Loop;
+import coterie.dynamodb.store.Offloading;
 import coterie.dynamodb.store.Scope;
 import coterie.dynamodb.store.Store;
 import coterie.dynamodb.table.NoOpTableOptions;
@@ -26,16 +27,21 @@ public final class DynamoDb {
     public static final int MAX_BODY_BYTES = 16 << 20;
 
     /**
-     * All larger bodies are handled by the same event loop, because parsing can multiply their size
+     * All larger bodies are handled by the spare store, because parsing can multiply their size
      * before that memory counts towards the limit.
      */
     private static final int LARGE_BODY_BYTES = 1 << 20;
 
     private final List<Store> stores;
+    private final Store spare;
     private final NoOpTableOptions noOpOptions;
     private final AtomicInteger requestCounter = new AtomicInteger();
 
-    public DynamoDb(Node node, List<ShardDependencies> shards, boolean acceptsNoOpOptions) {
+    public DynamoDb(
+            Node node,
+            List<ShardDependencies> shards,
+            Offloading offloading,
+            boolean acceptsNoOpOptions) {
         this(
                 shards.stream()
                         .map(shard ->
@@ -43,6 +49,7 @@ public final class DynamoDb {
                                         new LocalNodeServices(node),
                                         shard.environment(),
                                         shard.mailbox(),
+                                        offloading,
                                         shards.size()))
                         .toList(),
                 acceptsNoOpOptions);
@@ -51,6 +58,7 @@ public final class DynamoDb {
     DynamoDb(List<Loop> loops, boolean acceptsNoOpOptions) {
         this.noOpOptions = new NoOpTableOptions(acceptsNoOpOptions);
         this.stores = Store.forLoops(loops);
+        this.spare = stores.getLast().newSpare();
     }
 
     /** The names of the supported operations. */
@@ -66,16 +74,13 @@ public final class DynamoDb {
         new JobRunner(stores.getFirst()).start();
     }
 
-    /** Runs a request. The listener is called once, on a shard's thread. */
+    /** Runs a request. The listener is called once, on any thread. */
     public void execute(DynamoRequest request, Consumer<DynamoResponse> listener) {
-        Store store =
-                request.body().length > LARGE_BODY_BYTES
-                        ? stores.getLast()
-                        : stores.get(
-                                Math.floorMod(requestCounter.getAndIncrement(), stores.size()));
+        Store store = storeFor(request);
         Scope scope = new Scope(store.loop());
-        store.loop()
-                .post(() ->
+        scope.post(
+                request.body().length,
+                () ->
                         Futures.detach(
                                 scope.awaitApiSupport()
                                         .thenCompose(_ -> run(request, store, scope))
@@ -88,6 +93,15 @@ public final class DynamoDb {
                                             scope.releaseMemory();
                                             listener.accept(response);
                                         })));
+    }
+
+    /** Avoids a loop that may be occupied by a large request. */
+    private Store storeFor(DynamoRequest request) {
+        if (request.body().length > LARGE_BODY_BYTES) {
+            return spare;
+        }
+        Store next = stores.get(Math.floorMod(requestCounter.getAndIncrement(), stores.size()));
+        return next.loop().isOnWorker() && !spare.loop().isOnWorker() ? spare : next;
     }
 
     private CompletableFuture<ObjectNode> run(DynamoRequest request, Store store, Scope scope) {

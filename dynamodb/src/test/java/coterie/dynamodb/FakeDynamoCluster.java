@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.store.Loop;
 import coterie.dynamodb.store.NodeServices;
+import coterie.dynamodb.store.Offloading;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.membership.metadata.ClusterVersion;
@@ -18,6 +19,7 @@ import coterie.storage.testkit.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.Executor;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -35,6 +37,7 @@ final class FakeDynamoCluster {
     BiPredicate<Role, String> isAllowed = (_, _) -> true;
     ClusterVersion version = ClusterVersion.LATEST;
     Consumer<Runnable> auditRecordWriter = Runnable::run;
+    BiPredicate<Object, Runnable> holdsWorkerTask = (_, _) -> false;
     int jobRunnerCount = 2;
     private final List<DynamoDb> nodes = new ArrayList<>();
     private final List<FakeEnvironment> environments = new ArrayList<>();
@@ -50,14 +53,30 @@ final class FakeDynamoCluster {
                             keys.new NodeView(node == 0 ? 1 : 3),
                             new BackgroundBudget(environment, 16 << 10, 1));
             environments.add(environment);
+            Offloading offloading = new Offloading(() -> newWorker(environment));
             nodes.add(
                     new DynamoDb(
-                            Stream.generate(() -> new Loop(cluster, environment, environment, 2))
+                            Stream.generate(() ->
+                                            new Loop(
+                                                    cluster,
+                                                    environment,
+                                                    environment,
+                                                    offloading,
+                                                    2))
                                     .limit(2)
                                     .toList(),
                             node == 2));
             nodes.getLast().start();
         }
+    }
+
+    private Executor newWorker(FakeEnvironment environment) {
+        Object worker = new Object();
+        return task -> {
+            if (!holdsWorkerTask.test(worker, task)) {
+                environment.post(task);
+            }
+        };
     }
 
     private record Member(

@@ -12,10 +12,12 @@ import coterie.dynamodb.value.DynamoJson;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Grant.Role;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -345,5 +347,30 @@ class LimitsTest {
         FutureTask<Void> task = new FutureTask<>(requests, null);
         Thread.ofPlatform().stackSize(384 << 10).start(task);
         task.get();
+    }
+
+    @Test
+    void largeItemsAreProcessedByAWorkerWhileSmallReadsContinue() {
+        cluster.callSuccessfully(1, "PutItem", put("large", stringOfLength(400_000)));
+        Map<Object, List<Runnable>> stalled = new HashMap<>();
+        // Stalls the first worker that gets a task.
+        cluster.holdsWorkerTask =
+                (worker, task) ->
+                        (stalled.isEmpty() || stalled.containsKey(worker))
+                                && stalled.computeIfAbsent(worker, _ -> new ArrayList<>())
+                                        .add(task);
+        cluster.crash(1);
+        cluster.callSuccessfully("PutItem", put("small", stringOfLength(1)));
+        assertThat(stalled).isEmpty();
+
+        String get = "{TableName:'tbl', Key:{id:{S:'$'}}}";
+        Supplier<ObjectNode> large = cluster.sendAsync(0, "GetItem", json(get, "large"));
+        cluster.await(() -> !stalled.isEmpty());
+        for (int i = 0; i < 4; i++) {
+            cluster.callSuccessfully("GetItem", json(get, "small"));
+        }
+        cluster.holdsWorkerTask = (_, _) -> false;
+        stalled.values().forEach(tasks -> tasks.forEach(Runnable::run));
+        assertThat(large.get().has("Item")).isTrue();
     }
 }

@@ -3,8 +3,14 @@ package coterie.server;
 import io.netty.util.concurrent.EventExecutorGroup;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
+import io.vertx.core.WorkerExecutor;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.internal.VertxInternal;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 
 /** Creates the Vert.x instance that provides a node's event loops. */
 final class EventLoops {
@@ -38,5 +44,23 @@ final class EventLoops {
             count++;
         }
         return count;
+    }
+
+    /**
+     * Creates executors of one thread each, which starts with the first task and ends with Vert.x.
+     */
+    static Supplier<Executor> serialWorkers(Vertx vertx, String name) {
+        AtomicInteger count = new AtomicInteger();
+        return () -> {
+            WorkerExecutor worker =
+                    vertx.createSharedWorkerExecutor(name + "-" + count.getAndIncrement(), 1);
+            return task -> {
+                try {
+                    var _ = worker.executeBlocking(Executors.callable(task), false);
+                } catch (RejectedExecutionException _) {
+                    // The node is stopping: Vert.x ends its workers before its event loops.
+                }
+            };
+        };
     }
 }

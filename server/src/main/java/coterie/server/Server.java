@@ -4,6 +4,7 @@ import coterie.advice.WriteSampler;
 import coterie.config.NodeIdentity;
 import coterie.config.Settings;
 import coterie.dynamodb.DynamoDb;
+import coterie.dynamodb.store.Offloading;
 import coterie.http.HttpApi;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.ReadinessGate;
@@ -121,7 +122,7 @@ public final class Server {
         this.interceptor = host.interceptor();
         List<ShardDependencies> shards = createShardDependencies(registry);
         this.node = createNode(shards);
-        this.dynamoDb = new DynamoDb(node, shards, settings.echoesTableOptions());
+        this.dynamoDb = createDynamoDb(shards);
         this.diskRegistry = metadataService.diskRegistry(settings.strongReplicaCount());
         this.joinHandler = new JoinHandler(clusterId, node, node, metadataService::readSnapshot);
         this.removalWatcher =
@@ -140,6 +141,11 @@ public final class Server {
         security.registerMetrics(registry);
         this.spans = Spans.of(settings.telemetry(), identity.id());
         this.http = createHttpListener(apiDependencies(clusterId, storage, registry));
+    }
+
+    private DynamoDb createDynamoDb(List<ShardDependencies> shards) {
+        Offloading offloading = new Offloading(EventLoops.serialWorkers(vertx, "dynamodb"));
+        return new DynamoDb(node, shards, offloading, settings.echoesTableOptions());
     }
 
     private HttpListener createHttpListener(HttpApi.Dependencies dependencies) {

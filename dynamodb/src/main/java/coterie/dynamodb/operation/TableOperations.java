@@ -9,13 +9,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.request.Parameters;
 import coterie.dynamodb.store.Catalog;
 import coterie.dynamodb.store.Futures;
+import coterie.dynamodb.store.Loop;
 import coterie.dynamodb.table.Table;
 import coterie.dynamodb.table.TableChanges;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.ErrorType;
 import coterie.replication.membership.metadata.Grant.Role;
-import coterie.replication.shard.Environment;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
@@ -26,13 +26,13 @@ final class TableOperations {
     private TableOperations() {}
 
     static CompletableFuture<ObjectNode> create(Invocation call) {
-        Environment environment = call.store().loop().environment();
+        Loop loop = call.store().loop();
         Table baseTable =
                 TableChanges.create(
                         call.authorize(Role.ADMIN, call.tableName()),
                         call.request(),
-                        environment.wallMillis(),
-                        environment.random());
+                        loop.wallMillis(),
+                        loop.random());
         Table table = call.noOpOptions().setEncryption(baseTable, call.request());
         return call.store()
                 .catalog()
@@ -55,15 +55,15 @@ final class TableOperations {
     }
 
     static CompletableFuture<ObjectNode> update(Invocation call) {
-        Environment environment = call.store().loop().environment();
+        Loop loop = call.store().loop();
         TableChanges.checkUpdate(call.request());
         UnaryOperator<Table> edit =
                 table ->
                         TableChanges.update(
                                 call.noOpOptions().setEncryption(table, call.request()),
                                 call.request(),
-                                environment.wallMillis(),
-                                environment.random());
+                                loop.wallMillis(),
+                                loop.random());
         return changeTable(call, call.tableName(), edit)
                 .thenApply(changed -> {
                     JsonNode description = TableChanges.describe(changed.before(), changed.after());

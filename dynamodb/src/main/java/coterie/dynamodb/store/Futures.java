@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Combinators for futures that all complete on one thread. */
+/** Combinators for futures that all complete on one {@link Loop}. */
 public final class Futures {
     /** How many keys one request reads or writes at a time. */
     private static final int MAX_PARALLEL = 32;

@@ -59,7 +59,7 @@ public final class ItemCounter {
      * in the description. May be called on any event loop.
      */
     public CompletableFuture<Boolean> refresh(Scope scope, Table table) {
-        long dueInMillis = table.nextItemCountAtMillis() - scope.loop.environment().wallMillis();
+        long dueInMillis = table.nextItemCountAtMillis() - scope.loop.wallMillis();
         // Counting is skipped during a backfill, when tools poll the description and the backfill
         // needs the budget.
         if (table.isDeleting()
@@ -69,7 +69,7 @@ public final class ItemCounter {
             return completedFuture(false);
         }
         CompletableFuture<Boolean> result = new CompletableFuture<>();
-        scope.loop.environment().schedule(MAX_REQUEST_WAIT_NANOS, () -> result.complete(false));
+        scope.loop.schedule(MAX_REQUEST_WAIT_NANOS, () -> result.complete(false));
         loop.post(() ->
                 Futures.detach(count(table).thenAcceptAsync(result::complete, scope.loop::post)));
         return result;
@@ -113,15 +113,14 @@ public final class ItemCounter {
                                     if (failure == null) {
                                         advance(0);
                                     } else {
-                                        loop.environment()
-                                                .schedule(Loop.SECOND, () -> advance(failures + 1));
+                                        loop.schedule(Loop.SECOND, () -> advance(failures + 1));
                                     }
                                 }));
             }
         }
 
         private CompletableFuture<Void> step(Scope scope) {
-            long now = loop.environment().wallMillis();
+            long now = loop.wallMillis();
             if (remainingRange == null) {
                 long validityMillis =
                         Math.min(
@@ -178,7 +177,8 @@ public final class ItemCounter {
                             cost += ITEM_COST_BYTES + entry.sizeBytes();
                         }
                         remainingRange = pages.remainingRange();
-                        return loop.delay(loop.node.backgroundBudget().spend(cost));
+                        long pageCost = cost;
+                        return loop.throttle(budget -> budget.spend(pageCost));
                     })
                     .thenCompose(_ ->
                             remainingRange != null && loop.nanos() - sinceNanos < Loop.SECOND

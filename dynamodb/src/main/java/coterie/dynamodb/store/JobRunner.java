@@ -58,7 +58,7 @@ public final class JobRunner {
         if (hasMadeProgress) {
             loop.post(this::poll);
         } else {
-            loop.environment().scheduleAligned(POLL_NANOS, this::poll);
+            loop.scheduleAligned(POLL_NANOS, this::poll);
         }
     }
 
@@ -158,11 +158,13 @@ public final class JobRunner {
     }
 
     private CompletableFuture<Void> throttle(List<RangeOutcome.Entry> entries) {
-        long waitNanos = 0;
-        for (RangeOutcome.Entry entry : entries) {
-            waitNanos = loop.node.backgroundBudget().spendOnWrite(entry.sizeBytes());
-        }
-        return loop.delay(waitNanos);
+        return loop.throttle(budget -> {
+            long waitNanos = 0;
+            for (RangeOutcome.Entry entry : entries) {
+                waitNanos = budget.spendOnWrite(entry.sizeBytes());
+            }
+            return waitNanos;
+        });
     }
 
     private CompletableFuture<Void> backfill(

@@ -1,12 +1,21 @@
 package coterie.dynamodb.store;
 
+import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Environment;
 import coterie.storage.Mailbox;
+import java.util.Objects;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
- * One shard's event loop: its thread, its clock, and the memory that its requests have reserved.
+ * A sequence of tasks, with its clock and the memory that its requests have reserved. Tasks run one
+ * at a time and in order: on a shard's thread, or on a worker thread during {@link Offloading}.
  */
 public final class Loop {
     static final long MILLI = 1_000_000;
@@ -14,32 +23,126 @@ public final class Loop {
 
     final NodeServices node;
     final long maxReservedBytes;
-    long reservedBytes;
+    final AtomicLong reservedBytes;
     private final Environment environment;
     private final Mailbox mailbox;
+    private final Offloading offloading;
+    private final Executor worker;
 
-    public Loop(NodeServices node, Environment environment, Mailbox mailbox, int loopCount) {
+    /** Only the shard's thread increments it, so that thread may run a task whenever it is 0. */
+    private final AtomicInteger workerTasks = new AtomicInteger();
+
+    private @Nullable RandomGenerator workerRandom;
+
+    public Loop(
+            NodeServices node,
+            Environment environment,
+            Mailbox mailbox,
+            Offloading offloading,
+            int loopCount) {
+        this(
+                node,
+                environment,
+                mailbox,
+                offloading,
+                node.maxRequestMemoryBytes() / loopCount,
+                new AtomicLong());
+    }
+
+    private Loop(
+            NodeServices node,
+            Environment environment,
+            Mailbox mailbox,
+            Offloading offloading,
+            long maxReservedBytes,
+            AtomicLong reservedBytes) {
         this.node = node;
         this.environment = environment;
         this.mailbox = mailbox;
-        this.maxReservedBytes = node.maxRequestMemoryBytes() / loopCount;
+        this.offloading = offloading;
+        this.worker = offloading.newWorker();
+        this.maxReservedBytes = maxReservedBytes;
+        this.reservedBytes = reservedBytes;
     }
 
-    public Environment environment() {
-        return environment;
+    /** Another loop with its own worker, which shares this loop's shard and memory limit. */
+    Loop newSpare() {
+        return new Loop(node, environment, mailbox, offloading, maxReservedBytes, reservedBytes);
     }
 
     /** Runs the task on this loop. Any thread may call it. */
     public void post(Runnable task) {
-        mailbox.post(task);
+        mailbox.post(() -> dispatch(task));
+    }
+
+    /** Like {@link #post(Runnable)}, for a task that may process this many bytes of items. */
+    void post(long bytes, Runnable task) {
+        if (!Offloading.isLarge(bytes)) {
+            post(task);
+            return;
+        }
+        mailbox.post(() -> {
+            offloading.extend(nanos());
+            dispatch(task);
+        });
+    }
+
+    /** Whether the worker has unfinished tasks. Any thread may call it. */
+    public boolean isOnWorker() {
+        return workerTasks.get() > 0;
+    }
+
+    private void dispatch(Runnable task) {
+        if (!isOnWorker() && !offloading.isActive(nanos())) {
+            task.run();
+            return;
+        }
+        if (workerRandom == null) {
+            workerRandom = new SplittableRandom(environment.random().nextLong());
+        }
+        workerTasks.incrementAndGet();
+        worker.execute(() -> {
+            try {
+                task.run();
+            } catch (RuntimeException | Error failure) {
+                // As fatal as it would have been on the shard's thread.
+                mailbox.post(() -> {
+                    throw failure;
+                });
+            } finally {
+                workerTasks.decrementAndGet();
+            }
+        });
+    }
+
+    /** Timers and the background budget are confined to the shard's thread. */
+    private void runOnShard(Runnable action) {
+        if (isOnWorker()) {
+            mailbox.post(action);
+        } else {
+            action.run();
+        }
     }
 
     long nanos() {
         return environment.nanos();
     }
 
-    RandomGenerator random() {
-        return environment.random();
+    public long wallMillis() {
+        return environment.wallMillis();
+    }
+
+    /** A generator for the current task only. */
+    public RandomGenerator random() {
+        return isOnWorker() ? Objects.requireNonNull(workerRandom) : environment.random();
+    }
+
+    void schedule(long nanos, Runnable task) {
+        runOnShard(() -> environment.schedule(nanos, () -> dispatch(task)));
+    }
+
+    void scheduleAligned(long periodNanos, Runnable task) {
+        runOnShard(() -> environment.scheduleAligned(periodNanos, () -> dispatch(task)));
     }
 
     CompletableFuture<Void> delay(long nanos) {
@@ -47,7 +150,23 @@ public final class Loop {
             return Futures.done();
         }
         CompletableFuture<Void> elapsed = new CompletableFuture<>();
-        environment.schedule(nanos, () -> elapsed.complete(null));
+        schedule(nanos, () -> elapsed.complete(null));
         return elapsed;
+    }
+
+    /**
+     * Spends from the background budget, and waits for the returned time. Only for a node's first
+     * loop.
+     */
+    CompletableFuture<Void> throttle(ToLongFunction<BackgroundBudget> spend) {
+        if (!isOnWorker()) {
+            return delay(spend.applyAsLong(node.backgroundBudget()));
+        }
+        CompletableFuture<Long> pause = new CompletableFuture<>();
+        mailbox.post(() -> {
+            long nanos = spend.applyAsLong(node.backgroundBudget());
+            dispatch(() -> pause.complete(nanos));
+        });
+        return pause.thenCompose(this::delay);
     }
 }

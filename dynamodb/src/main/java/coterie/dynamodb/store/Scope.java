@@ -21,6 +21,7 @@ import coterie.replication.api.TransactionRequest.Part;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Backoff;
 import coterie.replication.strong.register.Condition;
+import coterie.replication.strong.transaction.TransactionRecord;
 import coterie.ring.Key;
 import coterie.storage.KeyRange;
 import coterie.storage.version.Tombstone;
@@ -31,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -53,6 +55,7 @@ public final class Scope {
     final Loop loop;
     final long deadline;
     private final StrongKeys strongKeys;
+    private final AtomicLong receivedBytes = new AtomicLong();
     private long reservedBytes;
 
     public Scope(Loop loop) {
@@ -83,7 +86,7 @@ public final class Scope {
      * is excluded, so a single request can always finish.
      */
     private boolean hasMemory() {
-        return loop.reservedBytes - reservedBytes < loop.maxReservedBytes;
+        return loop.reservedBytes.get() - reservedBytes < loop.maxReservedBytes;
     }
 
     /** Reserves memory until {@link #releaseMemory}, or throttles the request. */
@@ -96,7 +99,7 @@ public final class Scope {
 
     void addReservedBytes(long bytes) {
         reservedBytes += bytes;
-        loop.reservedBytes += bytes;
+        loop.reservedBytes.addAndGet(bytes);
     }
 
     long reservedBytes() {
@@ -210,8 +213,12 @@ public final class Scope {
     private CompletableFuture<Optional<Key>> transact(List<Part> parts, String id, int failures) {
         return send((nanos, listener) ->
                         strongKeys.transact(
-                                new TransactionRequest(
-                                        id, parts, null, failures == 0 ? nanos - nanos / 4 : nanos),
+                                TransactionRecord.withDigest(
+                                        new TransactionRequest(
+                                                id,
+                                                parts,
+                                                null,
+                                                failures == 0 ? nanos - nanos / 4 : nanos)),
                                 listener::accept))
                 .thenCompose(outcome ->
                         switch ((TransactionOutcome) outcome) {
@@ -240,8 +247,27 @@ public final class Scope {
                             "The request timed out after 5 seconds"));
         }
         CompletableFuture<Object> result = new CompletableFuture<>();
-        request.accept(nanos, outcome -> loop.post(() -> result.complete(outcome)));
+        request.accept(nanos, outcome -> post(sizeBytes(outcome), () -> result.complete(outcome)));
         return result;
+    }
+
+    /**
+     * Runs a task that receives this many bytes, and may also process all earlier ones. Any thread
+     * may call it.
+     */
+    public void post(long bytes, Runnable task) {
+        loop.post(receivedBytes.addAndGet(bytes), task);
+    }
+
+    private static long sizeBytes(Object outcome) {
+        return switch (outcome) {
+            case Found found -> found.content().sizeBytes();
+            case RangeOutcome.Page page ->
+                    page.entries().stream().mapToLong(RangeOutcome.Entry::sizeBytes).sum();
+            case SnapshotOutcome.Taken snapshot ->
+                    snapshot.values().values().stream().mapToLong(Scope::sizeBytes).sum();
+            default -> 0;
+        };
     }
 
     static Object successful(Object outcome) {

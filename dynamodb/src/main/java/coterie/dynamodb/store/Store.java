@@ -40,6 +40,12 @@ public final class Store {
         return stores;
     }
 
+    /** A store on an additional loop, to which other stores pass no writes. */
+    public Store newSpare() {
+        Loop spare = loop.newSpare();
+        return new Store(spare, new EntryCollector(spare, writers.size()), writers, itemCounter);
+    }
+
     public Loop loop() {
         return loop;
     }

@@ -34,7 +34,7 @@ final class TransactionQueue {
                                 .filter(Objects::nonNull)
                                 .toArray(CompletableFuture<?>[]::new));
         if (!predecessorsDone.isDone()) {
-            loop.environment().schedule(MAX_WAIT_NANOS, () -> predecessorsDone.complete(null));
+            loop.schedule(MAX_WAIT_NANOS, () -> predecessorsDone.complete(null));
         }
         CompletableFuture<Void> ended = new CompletableFuture<>();
         keys.forEach(key -> lastByKey.put(key, ended));

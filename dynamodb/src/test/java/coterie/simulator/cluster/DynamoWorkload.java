@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.DynamoDb;
 import coterie.dynamodb.Requests;
+import coterie.dynamodb.store.Offloading;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.replication.strong.register.Linearizability;
 import coterie.replication.strong.register.Linearizability.ModelOperation;
@@ -138,7 +139,13 @@ final class DynamoWorkload {
     }
 
     private static DynamoDb startDynamoDb(SimulatedProcess process) {
-        DynamoDb node = new DynamoDb(process.node(), process.shardDependencies(), false);
+        DynamoDb node =
+                new DynamoDb(
+                        process.node(),
+                        process.shardDependencies(),
+                        new Offloading(
+                                () -> process.shardDependencies().getFirst().mailbox()::post),
+                        false);
         node.start();
         return node;
     }

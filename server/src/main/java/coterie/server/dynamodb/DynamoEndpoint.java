@@ -9,6 +9,7 @@ import coterie.http.edge.ApiOperation;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.http.edge.ReadinessGate;
@@ -19,6 +20,7 @@ import coterie.telemetry.Meters;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
@@ -89,18 +91,31 @@ public final class DynamoEndpoint implements RpcApi {
         BodyReader.readAndRetain(
                 exchange,
                 DynamoDb.MAX_BODY_BYTES,
-                (body, reader) -> {
-                    Credential caller = unverifiedCaller.verify(body);
-                    if (caller == null) {
-                        reader.release();
-                        authentication.rejectWrongKey(exchange);
-                        return;
-                    }
-                    exchange.telemetry().setCaller(caller);
+                (body, reader) ->
+                        Offload.parse(
+                                exchange,
+                                reader,
+                                body.length,
+                                () -> Optional.ofNullable(unverifiedCaller.verify(body)),
+                                caller -> {
+                                    if (caller.isEmpty()) {
+                                        reader.release();
+                                        authentication.rejectWrongKey(exchange);
+                                    } else {
+                                        inflateAndAdmit(exchange, host, caller.get(), body, reader);
+                                    }
+                                }));
+    }
+
+    private void inflateAndAdmit(
+            HttpExchange exchange, String host, Credential caller, byte[] body, BodyReader reader) {
+        exchange.telemetry().setCaller(caller);
+        Consumer<byte[]> admit =
+                json -> {
                     DynamoRequest request =
                             new DynamoRequest(
                                     DynamoResponder.target(exchange.request()),
-                                    isGzipped(exchange) ? reader.gunzip(body) : body,
+                                    json,
                                     host,
                                     isAnonymous(caller) ? "" : caller.name(),
                                     (role, table) -> authorize(exchange, caller, role, table),
@@ -110,7 +125,18 @@ public final class DynamoEndpoint implements RpcApi {
                             TIMEOUT_NANOS,
                             reader,
                             _ -> execute(exchange, request, reader));
-                });
+                };
+        if (isGzipped(exchange)) {
+            // Even a small body may inflate to the limit.
+            Offload.parse(
+                    exchange,
+                    reader,
+                    Offload.MIN_BYTES + body.length,
+                    () -> reader.gunzip(body),
+                    admit);
+        } else {
+            admit.accept(body);
+        }
     }
 
     private static boolean isGzipped(HttpExchange exchange) {
