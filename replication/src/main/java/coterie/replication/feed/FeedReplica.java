@@ -13,18 +13,30 @@ import coterie.ring.PartitionId;
 import coterie.storage.ChangeFilter;
 import coterie.storage.ChangeScan;
 import coterie.storage.Stamp;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Serves other nodes' requests for one shard's change indexes, and their watches of its keys. */
 public final class FeedReplica {
+    /** The stamp of a key of this size is read at most once in {@link #STAMP_PAUSE_NANOS}. */
+    private static final int LARGE_KEY_BYTES = 64 << 10;
+
+    private static final long STAMP_PAUSE_NANOS = 10_000_000L;
+
     private final ShardContext shard;
     private final LostWritesTracker lostWritesTracker;
     private final StrongShard strongShard;
     private final List<PartitionId> partitions;
     private final int shardCount;
     private final Waiters waiters;
+    private final SharedReads<ChangeScan, Optional<ChangeScan.Result>> scans = new SharedReads<>();
+    private final Map<Waiters.Topic, List<Consumer<Stamp>>> pausedStampReads = new HashMap<>();
 
     /**
      * @param partitions the shard's partitions
@@ -74,25 +86,35 @@ public final class FeedReplica {
         // afterwards.
         boolean wasComplete =
                 request.epoch().equals(shard.epoch()) && isComplete(request.scan().filter());
-        shard.engine()
-                .scan(
-                        request.scan(),
-                        page ->
-                                shard.reply(
-                                        from,
-                                        page == null
-                                                ? new PeerReply.Refused(
-                                                        request.id(),
-                                                        shard.epoch(),
-                                                        PeerReply.Reason.NOT_READY)
-                                                : new PeerReply.ChangePage(
-                                                        request.id(),
-                                                        shard.epoch(),
-                                                        shardCount,
-                                                        wasComplete
-                                                                && request.epoch()
-                                                                        .equals(shard.epoch()),
-                                                        page)));
+        scan(
+                request.scan(),
+                page ->
+                        shard.reply(
+                                from,
+                                page == null
+                                        ? new PeerReply.Refused(
+                                                request.id(),
+                                                shard.epoch(),
+                                                PeerReply.Reason.NOT_READY)
+                                        : new PeerReply.ChangePage(
+                                                request.id(),
+                                                shard.epoch(),
+                                                shardCount,
+                                                wasComplete
+                                                        && request.epoch().equals(shard.epoch()),
+                                                page)));
+    }
+
+    /**
+     * A scan reads each changed record, and consumers that have caught up all request the same one.
+     */
+    private void scan(ChangeScan scan, Consumer<ChangeScan.@Nullable Result> listener) {
+        scans.read(
+                scan,
+                0,
+                onPage ->
+                        shard.engine().scan(scan, page -> onPage.accept(Optional.ofNullable(page))),
+                (page, _) -> listener.accept(page.orElse(null)));
     }
 
     private boolean isComplete(ChangeFilter filter) {
@@ -127,14 +149,13 @@ public final class FeedReplica {
             shard.reply(from, overloaded(request));
             return;
         }
-        shard.engine()
-                .scan(
-                        scan,
-                        page -> {
-                            if (page != null && page.to() > page.from().sequence()) {
-                                waiter.notifyOfVersion(Stamp.NONE);
-                            }
-                        });
+        scan(
+                scan,
+                page -> {
+                    if (page != null && page.to() > page.from().sequence()) {
+                        waiter.notifyOfVersion(Stamp.NONE);
+                    }
+                });
     }
 
     private void watch(NodeId from, FeedPeerRequest.Watch request) {
@@ -176,15 +197,51 @@ public final class FeedReplica {
         }
     }
 
+    /** Reading a stamp reads the whole value, so the watches of a large key share that read. */
     private void readStamp(Key key, boolean isStrong, Consumer<Stamp> listener) {
-        if (isStrong) {
+        List<Consumer<Stamp>> paused =
+                pausedStampReads.get(new Waiters.Topic(key.bucket(), key, isStrong));
+        if (paused != null) {
+            paused.add(listener);
+        } else if (isStrong) {
             shard.engine()
                     .readRegister(
                             key,
-                            (_, registerRow) ->
-                                    listener.accept(RegisterRowDecoder.stamp(registerRow)));
+                            (_, registerRow) -> {
+                                pauseIfLarge(key, true, registerRow.sizeBytes());
+                                listener.accept(RegisterRowDecoder.stamp(registerRow));
+                            });
         } else {
-            shard.engine().read(key, lookup -> listener.accept(Stamp.of(key, lookup.siblings())));
+            shard.engine()
+                    .read(
+                            key,
+                            lookup -> {
+                                pauseIfLarge(key, false, lookup.siblings().heapBytes());
+                                listener.accept(Stamp.of(key, lookup.siblings()));
+                            });
         }
+    }
+
+    private void pauseIfLarge(Key key, boolean isStrong, long bytes) {
+        Waiters.Topic topic = new Waiters.Topic(key.bucket(), key, isStrong);
+        if (bytes < LARGE_KEY_BYTES || pausedStampReads.containsKey(topic)) {
+            return;
+        }
+        List<Consumer<Stamp>> listeners = new ArrayList<>();
+        pausedStampReads.put(topic, listeners);
+        shard.environment()
+                .schedule(
+                        STAMP_PAUSE_NANOS,
+                        () -> {
+                            pausedStampReads.remove(topic);
+                            if (!listeners.isEmpty()) {
+                                readStamp(
+                                        key,
+                                        isStrong,
+                                        stamp ->
+                                                listeners.forEach(
+                                                        listener -> listener.accept(stamp)));
+                            }
+                        });
     }
 }

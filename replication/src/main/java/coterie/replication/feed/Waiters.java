@@ -7,6 +7,7 @@ import coterie.ring.NodeId;
 import coterie.storage.ChangeListener;
 import coterie.storage.Stamp;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Waiters {
     static final int MAX_WAITERS = 65_536;
+    private static final int MAX_REPLIES_PER_TASK = 128;
+    private static final long REPLY_PAUSE_NANOS = 1_000_000L;
     private static final long MAX_WAIT_NANOS = 60_000_000_000L;
 
     private final ShardContext shard;
@@ -125,7 +128,16 @@ final class Waiters {
     }
 
     void notifyOfVersion(Topic topic, Stamp stamp) {
-        List.copyOf(byTopic.getOrDefault(topic, Set.of()))
-                .forEach(waiter -> waiter.notifyOfVersion(stamp));
+        notifyFrom(List.copyOf(byTopic.getOrDefault(topic, Set.of())).iterator(), stamp);
+    }
+
+    /** A late stamp is harmless: its receiver waits again, and then gets the current one. */
+    private void notifyFrom(Iterator<Waiter> waiters, Stamp stamp) {
+        for (int i = 0; i < MAX_REPLIES_PER_TASK && waiters.hasNext(); i++) {
+            waiters.next().notifyOfVersion(stamp);
+        }
+        if (waiters.hasNext()) {
+            shard.environment().schedule(REPLY_PAUSE_NANOS, () -> notifyFrom(waiters, stamp));
+        }
     }
 }

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.management.ThreadMXBean;
 import coterie.replication.Node;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.FeedOutcome;
@@ -38,6 +39,7 @@ import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -473,6 +475,48 @@ class FeedTest {
         cluster.advanceMillis(100);
         assertThat(signals[0]).isEqualTo(3);
         assertThat(consumer.bucketCopy).containsOnlyKeys(KEY);
+    }
+
+    @Test
+    void consumersAndWatchesOfALargeValueShareItsReads() {
+        int consumers = 400;
+        int valueBytes = 1_000_000;
+        FeedConsumer consumer = enableFeedAndCreateConsumer(false);
+        catchUp(consumer, 100);
+        Node node = cluster.node(3);
+        List<Integer> eventCounts = new ArrayList<>();
+        int[] signals = {0};
+        for (int i = 0; i < consumers; i++) {
+            var _ =
+                    node.feeds()
+                            .changes(
+                                    consumer.request(node, 100, 30_000),
+                                    outcome ->
+                                            eventCounts.add(
+                                                    outcome instanceof FeedOutcome.Events page
+                                                            ? page.events().size()
+                                                            : -1));
+            var _ =
+                    node.feeds()
+                            .watch(
+                                    KEY,
+                                    false,
+                                    Stamp.NONE,
+                                    50_000 * Scenario.MILLIS,
+                                    () -> signals[0]++);
+        }
+        cluster.advanceMillis(1_000);
+        ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
+        long before = threads.getCurrentThreadAllocatedBytes();
+
+        cluster.put(0, NamedValues.create("v", valueBytes), null, 3);
+        cluster.advanceMillis(1_000);
+
+        assertThat((threads.getCurrentThreadAllocatedBytes() - before) / valueBytes)
+                .as("copies of the value")
+                .isLessThan(consumers);
+        assertThat(eventCounts).hasSize(consumers).containsOnly(1);
+        assertThat(signals[0]).isEqualTo(3 * consumers);
     }
 
     @Test
