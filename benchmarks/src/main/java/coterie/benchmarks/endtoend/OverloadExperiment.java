@@ -175,14 +175,21 @@ final class OverloadExperiment {
         int overloadStart = indexOfFirst(rows, 0, true, peak);
         int overloadEnd = indexOfFirst(rows, overloadStart, false, peak);
         double baselineP99 = medianP99(rows.subList(0, overloadStart));
-        int recoveredFrom = rows.size();
-        while (recoveredFrom > overloadEnd
-                && !(p99(rows.get(recoveredFrom - 1)) > RECOVERED_P99_FACTOR * baselineP99)) {
+        return secondsUntilRecovered(
+                baselineP99,
+                rows.stream().skip(overloadEnd).mapToDouble(OverloadExperiment::p99).toArray());
+    }
+
+    /** A p99 is NaN if too few requests succeeded, which is no evidence of recovery. */
+    static OptionalInt secondsUntilRecovered(double baselineP99, double... p99BySecond) {
+        int recoveredFrom = p99BySecond.length;
+        while (recoveredFrom > 0
+                && p99BySecond[recoveredFrom - 1] <= RECOVERED_P99_FACTOR * baselineP99) {
             recoveredFrom--;
         }
-        return recoveredFrom == rows.size()
+        return recoveredFrom == p99BySecond.length
                 ? OptionalInt.empty()
-                : OptionalInt.of(recoveredFrom - overloadEnd);
+                : OptionalInt.of(recoveredFrom);
     }
 
     private static int indexOfFirst(
