@@ -1,6 +1,7 @@
 package coterie.benchmarks.endtoend;
 
 import static coterie.benchmarks.harness.Formats.format;
+import static coterie.benchmarks.harness.Formats.formatOrElse;
 
 import coterie.benchmarks.load.ConsistencySettings;
 import coterie.benchmarks.load.KeyDistribution;
@@ -15,6 +16,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Measures Coterie and other stores under the same loads, in interleaved runs. */
 final class StoreComparison {
@@ -25,10 +28,26 @@ final class StoreComparison {
     private static final String STRONG_LABEL = "Coterie, strong keys";
     private static final double TAIL_LATENCY_LOAD_FACTOR = .6;
 
+    /** A p99.9 needs longer runs than a throughput does. */
+    private static final int EQUAL_RATE_DURATION_FACTOR = 3;
+
     private final Testbed testbed;
     private final Testbed.Case coterieCase;
     private final Testbed.Case siblingsCase;
     private final List<Testbed.Case> storeCases = new ArrayList<>();
+
+    private Testbed.@Nullable Case strongCase;
+
+    /** The groups of tables that the command line can select. */
+    enum Part {
+        writes,
+        mixed,
+        reads,
+        strong,
+        rate,
+        batches,
+        alone
+    }
 
     /** Loads the keys into each store, and warms it up. */
     StoreComparison(
@@ -66,17 +85,76 @@ final class StoreComparison {
                 .toList();
     }
 
-    List<ExperimentResult> compareWithOtherStores() throws IOException, InterruptedException {
-        ExperimentResult writes = compare("writes", "Only writes", withMix(Mix.W, storeCases));
-        List<Testbed.Case> withDefaults = new ArrayList<>(storeCases);
-        withDefaults.add(
-                1, siblingsCase.with(testbed.closedLoop("Coterie, default settings", Mix.A, 2, 2)));
-        ExperimentResult mixed = compare("mixed", "50% reads", withDefaults);
-        ExperimentResult reads = compare("reads", "Only reads", withMix(Mix.C, storeCases));
-        List<ExperimentResult> sections = new ArrayList<>(List.of(mixed, writes, reads));
-        sections.addAll(compareStrongKeys());
-        sections.add(measureBatches());
+    List<ExperimentResult> compareWithOtherStores(Set<Part> parts, int requestsPerSecond)
+            throws IOException, InterruptedException {
+        List<ExperimentResult> sections = new ArrayList<>();
+        if (parts.contains(Part.writes)) {
+            sections.add(compare("writes", "Only writes", withMix(Mix.W, storeCases)));
+        }
+        if (parts.contains(Part.mixed)) {
+            List<Testbed.Case> withDefaults = new ArrayList<>(storeCases);
+            withDefaults.add(
+                    1,
+                    siblingsCase.with(
+                            testbed.closedLoop("Coterie, default settings", Mix.A, 2, 2)));
+            sections.addFirst(compare("mixed", "50% reads", withDefaults));
+        }
+        if (parts.contains(Part.reads)) {
+            sections.add(compare("reads", "Only reads", withMix(Mix.C, storeCases)));
+        }
+        if (parts.contains(Part.strong)) {
+            sections.addAll(compareStrongKeys());
+        }
+        if (parts.contains(Part.rate)) {
+            sections.add(compareAtRate(requestsPerSecond));
+        }
+        if (parts.contains(Part.batches)) {
+            sections.add(measureBatches());
+        }
         return sections;
+    }
+
+    /**
+     * In a closed loop, a faster store gets more requests, so its tail latency is not comparable.
+     */
+    private ExperimentResult compareAtRate(int requestsPerSecond)
+            throws IOException, InterruptedException {
+        List<Testbed.Case> stores = new ArrayList<>(storeCases);
+        stores.add(1, strongCase());
+        Duration duration = testbed.size().runDuration().multipliedBy(EQUAL_RATE_DURATION_FACTOR);
+        List<Testbed.Case> cases = new ArrayList<>();
+        for (Testbed.Case store : stores) {
+            cases.add(
+                    new Testbed.Case(
+                            store.bench().withDurations(testbed.size().warmup(), duration),
+                            store.atRate(store.name(), requestsPerSecond).trial()));
+        }
+        List<VariantSummary> rows = testbed.measureInterleaved(cases);
+        List<String> notes = new ArrayList<>();
+        for (VariantSummary row : rows) {
+            double millis = row.percentileMillis(OperationStats::latencies, 99.9).value();
+            notes.add(
+                    row.name()
+                            + ", p99.9 of all requests: "
+                            + formatOrElse("%.1f ms", millis, "too few requests"));
+        }
+        return new ExperimentResult(
+                "rate",
+                format("50%% reads at %,d requests a second", requestsPerSecond),
+                notes,
+                rows);
+    }
+
+    /** Loads and warms up the strong keys on first use. */
+    private Testbed.Case strongCase() throws IOException, InterruptedException {
+        if (strongCase == null) {
+            strongCase =
+                    newCase(STRONG_LABEL, coterieCase.trial().servers(), BUCKET)
+                            .with(strongVariant(Mix.A))
+                            .preload();
+            testbed.warmUp(strongCase);
+        }
+        return strongCase;
     }
 
     /**
@@ -119,9 +197,7 @@ final class StoreComparison {
 
     /** Compares only with etcd, because the other stores are not linearizable here. */
     private List<ExperimentResult> compareStrongKeys() throws IOException, InterruptedException {
-        Testbed.Case strong = newCase(STRONG_LABEL, coterieCase.trial().servers(), BUCKET);
-        strong = strong.with(strongVariant(Mix.A)).preload();
-        testbed.warmUp(strong);
+        Testbed.Case strong = strongCase();
         List<Testbed.Case> etcd =
                 storeCases.stream().filter(loadCase -> loadCase.name().equals("etcd")).toList();
         List<ExperimentResult> sections = new ArrayList<>();

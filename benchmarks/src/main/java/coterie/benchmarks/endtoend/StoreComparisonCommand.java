@@ -16,9 +16,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -42,6 +44,20 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
             paramLabel = "STORE",
             description = "etcd, redis, cassandra, or none. Default: all that are installed.")
     private List<Store> only = List.of();
+
+    @Option(
+            names = "--parts",
+            split = ",",
+            paramLabel = "PART",
+            description = "What to measure: ${COMPLETION-CANDIDATES}. Default: all.")
+    private Set<StoreComparison.Part> parts = EnumSet.allOf(StoreComparison.Part.class);
+
+    @Option(
+            names = "--rate",
+            paramLabel = "COUNT",
+            description =
+                    "Requests per second for each store in the part 'rate'. Default: ${DEFAULT-VALUE}.")
+    private int requestsPerSecond = 1_000;
 
     @Option(
             names = "--cassandra",
@@ -72,6 +88,10 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
 
     @Override
     protected int run() throws InterruptedException {
+        if (requestsPerSecond < 1) {
+            throw new IllegalArgumentException(
+                    "--rate must be at least 1, but is " + requestsPerSecond);
+        }
         List<ProcessCluster> runningClusters = new ArrayList<>();
         try {
             Testbed testbed =
@@ -134,7 +154,7 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
         return List.copyOf(stores.values());
     }
 
-    private static List<ExperimentResult> measure(
+    private List<ExperimentResult> measure(
             Testbed testbed,
             Map<String, SystemUnderTest> otherStores,
             List<ProcessCluster> otherClusters)
@@ -151,10 +171,13 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
                     StoreComparison.BUCKET, "{\"conflict\":\"last-write-wins\"}");
             StoreComparison comparison =
                     new StoreComparison(testbed, cluster.allNodes(), otherStores);
-            List<ExperimentResult> sections = new ArrayList<>(comparison.compareWithOtherStores());
+            List<ExperimentResult> sections =
+                    new ArrayList<>(comparison.compareWithOtherStores(parts, requestsPerSecond));
             otherClusters.forEach(ProcessCluster::close);
             otherClusters.clear();
-            sections.addAll(comparison.measureCoterieAlone(bareServer.allNodes()));
+            if (parts.contains(StoreComparison.Part.alone)) {
+                sections.addAll(comparison.measureCoterieAlone(bareServer.allNodes()));
+            }
             return sections;
         }
     }

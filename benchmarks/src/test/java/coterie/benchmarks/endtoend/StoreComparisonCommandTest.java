@@ -39,6 +39,8 @@ class StoreComparisonCommandTest {
                 .contains(
                         "Cassandra: not installed (`mvn ",
                         "times the bare server",
+                        "50% reads at 1,000 requests a second",
+                        "Coterie, p99.9 of all requests: ",
                         "| Coterie, siblings kept | ",
                         "| Coterie, batches | ",
                         "| Coterie, strong keys | ")
@@ -56,7 +58,12 @@ class StoreComparisonCommandTest {
         assertThat(run("--only=cassandra", "--cassandra=" + directory.resolve("none"))).isOne();
         assertThat(run("--only=cassandra", "--cassandra=" + directory)).isOne();
         assertThat(run("--only=riak")).isEqualTo(2);
+        assertThat(run("--rate=0")).isEqualTo(2);
         assertThat(output.toString())
-                .contains("not installed", "has no jar of cassandra-all", "riak");
+                .contains(
+                        "not installed",
+                        "has no jar of cassandra-all",
+                        "riak",
+                        "--rate must be at least 1");
     }
 }
