@@ -36,9 +36,13 @@ final class SweepScheduler {
     private static final long SCRUB_INTERVAL_NANOS = 86_400_000_000_000L;
 
     /**
-     * Limits the changed keys that a shard tracks: 16 MiB of hashes, and about 16 MiB of full keys.
+     * Limits the changed keys that a shard tracks: 16 MiB of hashes, and at most about 32 MiB of
+     * full keys.
      */
     private static final int MAX_HASHES = 1 << 21;
+
+    /** Leaves room for unfinished keys, and for the changes during an early sweep. */
+    private static final int SWEEPS_PER_CAPACITY = 4;
 
     private final ShardContext shard;
     private final StrongPartitions partitions;
@@ -50,6 +54,8 @@ final class SweepScheduler {
     private final Map<PartitionId, Integer> failureCounts = new TreeMap<>();
     private final Map<PartitionId, Long> nextSweepMillis = new TreeMap<>();
     private final List<PartitionId> partitionIds;
+    private int trackedKeyCount;
+    private int keysSinceSweep;
     private boolean isRoundScheduled;
     private boolean isScrubScheduled;
     private volatile int unrepairedKeyCount;
@@ -71,7 +77,33 @@ final class SweepScheduler {
     }
 
     void markDirty(PartitionId partition, Key key) {
-        scope(partition).add(key);
+        if (track(partition, key)
+                && ++keysSinceSweep >= sharedKeyCapacity() / SWEEPS_PER_CAPACITY) {
+            keysSinceSweep = 0;
+            shard.environment().schedule(0, this::sweepTrackedKeys);
+        }
+    }
+
+    private boolean track(PartitionId partition, Key key) {
+        boolean isAdded = scope(partition).add(key, trackedKeyCount < sharedKeyCapacity());
+        if (isAdded) {
+            trackedKeyCount++;
+        }
+        return isAdded;
+    }
+
+    /** One partition may use all of it, because a collection's changes are all in one. */
+    private int sharedKeyCapacity() {
+        return shard.scaleToShardMemory(MAX_HASHES) / SweepScope.KEY_TO_HASH_SIZE_RATIO;
+    }
+
+    /** Frees capacity before the next round, which would otherwise sweep entire collections. */
+    private void sweepTrackedKeys() {
+        dirtyScopes.entrySet().stream()
+                .filter(entry -> entry.getValue().keyCount() > 0 && entry.getValue().isExact())
+                .map(Map.Entry::getKey)
+                .toList()
+                .forEach(jobs::add);
     }
 
     private SweepScope scope(PartitionId partition) {
@@ -123,6 +155,7 @@ final class SweepScheduler {
     }
 
     void startRound() {
+        keysSinceSweep = 0;
         long nowMillis = shard.environment().wallMillis();
         nextSweepMillis.forEach((partition, millis) -> {
             if (millis <= nowMillis) {
@@ -140,6 +173,7 @@ final class SweepScheduler {
                 && StrongPlacement.isRingSettled(shard)) {
             long[] hashes = scope(partition).hashes();
             List<Key> keys = scope(partition).keys();
+            trackedKeyCount -= scope(partition).keyCount();
             dirtyScopes.remove(partition);
             partitions.checkPartitionRow(partition);
             boolean isLossAccepted = toSalvage.remove(partition);
@@ -150,7 +184,7 @@ final class SweepScheduler {
                             partition,
                             state,
                             isLossAccepted,
-                            key -> markDirty(partition, key));
+                            key -> track(partition, key));
             if (hashes == null || isLossAccepted) {
                 nextSweepMillis.remove(partition);
                 sweep.start(listener);

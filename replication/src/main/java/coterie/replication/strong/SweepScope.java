@@ -17,7 +17,7 @@ final class SweepScope {
     private static final int INITIAL_CAPACITY = 16;
 
     /** A key takes about as much memory as this many hashes. */
-    private static final int KEY_TO_HASH_SIZE_RATIO = 32;
+    static final int KEY_TO_HASH_SIZE_RATIO = 32;
 
     private final int maxHashes;
     private final SortedSet<Key> keys = new TreeSet<>(Scan.ORDER);
@@ -29,6 +29,7 @@ final class SweepScope {
     private long @Nullable [] hashes = new long[INITIAL_CAPACITY];
 
     private int size;
+    private boolean hasEntireCollection;
 
     /**
      * @param maxHashes the approximate number of hashes above which the scope becomes the entire
@@ -45,14 +46,21 @@ final class SweepScope {
     /**
      * All keys of a collection share one hash, so they are tracked individually while capacity
      * allows.
+     *
+     * @param mayBorrow whether the scope may exceed its own capacity for keys
+     * @return whether {@link #keyCount} has grown
      */
-    void add(Key key) {
-        if (Key.isWithinOneCollection(key.bucket(), key.bytes())
-                && (keys.size() < maxHashes / KEY_TO_HASH_SIZE_RATIO || keys.contains(key))) {
-            keys.add(key);
-        } else {
-            add(key.hash());
+    boolean add(Key key, boolean mayBorrow) {
+        if (hashes != null && Key.isWithinOneCollection(key.bucket(), key.bytes())) {
+            if (mayBorrow
+                    || keys.size() < maxHashes / KEY_TO_HASH_SIZE_RATIO
+                    || keys.contains(key)) {
+                return keys.add(key);
+            }
+            hasEntireCollection = true;
         }
+        add(key.hash());
+        return false;
     }
 
     void add(long hash) {
@@ -102,5 +110,14 @@ final class SweepScope {
         return keys.stream()
                 .filter(key -> Arrays.binarySearch(array, 0, size, key.hash() ^ Long.MIN_VALUE) < 0)
                 .toList();
+    }
+
+    int keyCount() {
+        return keys.size();
+    }
+
+    /** Whether a sweep would examine only the registers that were added. */
+    boolean isExact() {
+        return hashes != null && !hasEntireCollection;
     }
 }

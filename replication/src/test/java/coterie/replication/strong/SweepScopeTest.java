@@ -37,11 +37,11 @@ class SweepScopeTest {
                 Stream.of("c/1", "c/2", "c/3")
                         .map(name -> Key.of("b@", name.getBytes(UTF_8)))
                         .toList();
-        Stream.of(1, 0, 1).map(keys::get).forEach(scope::add);
+        Stream.of(1, 0, 1).map(keys::get).forEach(key -> scope.add(key, false));
         assertThat(scope.keys()).isEqualTo(keys.subList(0, 2));
         assertThat(scope.hashes()).isEmpty();
 
-        scope.add(keys.get(2));
+        scope.add(keys.get(2), false);
         assertThat(scope.keys()).isEmpty();
         assertThat(scope.hashes()).containsExactly(keys.get(0).hash());
     }
