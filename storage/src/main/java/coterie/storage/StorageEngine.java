@@ -3,6 +3,7 @@ package coterie.storage;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.merkle.Rehash;
+import coterie.storage.merkle.SegmentQuery;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
 import java.util.List;
@@ -149,6 +150,9 @@ public interface StorageEngine {
      * @throws IllegalArgumentException if there is no such node
      */
     void readTreeNode(TreeQuery query, Consumer<@Nullable TreeView> listener);
+
+    /** Reads digests of key ranges within collections, as of the last commit. */
+    void readSegments(SegmentQuery query, Consumer<SegmentQuery.@Nullable Result> listener);
 
     /**
      * Recomputes a bounded number of Merkle leaves from the stored records, between two commits.

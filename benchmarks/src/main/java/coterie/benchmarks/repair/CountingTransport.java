@@ -50,6 +50,8 @@ final class CountingTransport {
         return switch (message) {
             case RepairRequest.TreeNode _,
                     RepairReply.TreeDigests _,
+                    RepairRequest.Segments _,
+                    RepairReply.SegmentDigests _,
                     RepairRequest.RehashLeaves _,
                     RepairReply.Rehashed _ ->
                     RepairMessageKind.TREES;

@@ -3,7 +3,6 @@ package coterie.replication.repair;
 import coterie.replication.repair.LeafComparison.ComparisonScope;
 import coterie.ring.Key;
 import coterie.storage.Scan;
-import coterie.storage.merkle.LeafSpan;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -19,7 +18,7 @@ final class DifferingKeySearch {
 
     private final RepairContext repairContext;
     private final CommonRecords commonRecords;
-    private final LeafSpan leaves;
+    private final ComparisonScope scope;
     private final Consumer<DifferingKeySearch> listener;
     private @Nullable Key position;
     private boolean isExhausted;
@@ -32,11 +31,12 @@ final class DifferingKeySearch {
     DifferingKeySearch(
             RepairContext repairContext,
             CommonRecords commonRecords,
-            LeafSpan leaves,
+            ComparisonScope scope,
             Consumer<DifferingKeySearch> listener) {
         this.repairContext = repairContext;
         this.commonRecords = commonRecords;
-        this.leaves = leaves;
+        this.scope = scope;
+        this.position = scope.after();
         this.listener = listener;
     }
 
@@ -55,12 +55,12 @@ final class DifferingKeySearch {
     }
 
     void findNextBatch() {
-        compare(null, this::onFirstComparison);
+        compare(scope.upTo(), this::onFirstComparison);
     }
 
     private void compare(@Nullable Key upTo, Consumer<LeafComparison.Result> onResult) {
-        ComparisonScope scope = new ComparisonScope(leaves, position, upTo);
-        new LeafComparison(repairContext, commonRecords, scope, onResult).start();
+        ComparisonScope batch = new ComparisonScope(scope.leaves(), position, upTo);
+        new LeafComparison(repairContext, commonRecords, batch, onResult).start();
     }
 
     private void onFirstComparison(LeafComparison.Result result) {
@@ -106,7 +106,7 @@ final class DifferingKeySearch {
     private void completeBatch(List<Key> batch, @Nullable Key resumeAfter) {
         currentBatch = batch;
         position = resumeAfter;
-        isExhausted = resumeAfter == null;
+        isExhausted = scope.endsBy(resumeAfter);
         listener.accept(this);
     }
 

@@ -2,9 +2,12 @@ package coterie.replication.repair;
 
 import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.TreeShape;
+import coterie.storage.merkle.VersionDigest;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The leaves in which two Merkle trees differ, grouped into spans of consecutive leaves for listing
@@ -30,22 +33,48 @@ final class DifferingLeaves {
     private static final int LONG_SPAN_LEAVES =
             TreeShape.MAX_BASE_LEAVES / RepairSession.MAX_CONCURRENT_SEARCHES;
 
+    /** Further leaves are left for a later session to rehash. */
+    private static final int MAX_DIFFERENCES = TreeShape.MAX_BASE_LEAVES;
+
     private final BitSet differing = new BitSet();
     private final BitSet equal = new BitSet();
 
     private final int splitCount;
+    private final boolean hasSegments;
+    private final Set<Difference> differences = new HashSet<>();
+
+    /** The local digest of the leaves in [first, end), minus the peer's. */
+    private record Difference(int first, int end, VersionDigest digest) {}
 
     /**
      * @param splitCount how many times the tree's leaves have been split, which determines their
      *     numbering
      */
     DifferingLeaves(int splitCount) {
+        this(splitCount, false);
+    }
+
+    DifferingLeaves(int splitCount, boolean hasSegments) {
         this.splitCount = splitCount;
+        this.hasSegments = hasSegments;
+    }
+
+    /** Whether a leaf may hold a large collection. */
+    boolean hasSegments() {
+        return hasSegments;
     }
 
     /** Marks the leaves in [first, end) as possibly different. */
     void markDiffering(int first, int end) {
         differing.set(first, end);
+    }
+
+    /** Also records by how much the digests differ, for {@link #intersectWith}. */
+    void markDiffering(int first, int end, VersionDigest difference) {
+        markDiffering(first, end);
+        if (hasSegments && differences.size() < MAX_DIFFERENCES) {
+            differences.add(new Difference(first, end, difference));
+        }
     }
 
     /** Marks the leaves in [first, end) as equal and possibly non-empty. */
@@ -62,9 +91,18 @@ final class DifferingLeaves {
         return differing.cardinality() > equal.cardinality();
     }
 
-    /** Keeps only the leaves that also differed in an earlier comparison. */
+    /**
+     * Keeps only the leaves that also differed in an earlier comparison. The leaf of a busy
+     * collection always differs because of writes in flight, so with collections the difference
+     * must also be the same.
+     */
     void intersectWith(DifferingLeaves earlier) {
         equal.or(differing);
+        if (hasSegments) {
+            differences.retainAll(earlier.differences);
+            differing.clear();
+            differences.forEach(same -> differing.set(same.first(), same.end()));
+        }
         differing.and(splitCount == earlier.splitCount ? earlier.differing : new BitSet());
         equal.andNot(differing);
     }

@@ -67,7 +67,12 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
      * @param after the key after which to begin, or null for the first
      * @param upTo the key after which to end, or null for the last
      */
-    record ComparisonScope(LeafSpan leaves, @Nullable Key after, @Nullable Key upTo) {}
+    record ComparisonScope(LeafSpan leaves, @Nullable Key after, @Nullable Key upTo) {
+        /** Whether nothing remains after this position, where null is the end of the leaves. */
+        boolean endsBy(@Nullable Key position) {
+            return position == null || (upTo != null && !precedes(position, upTo));
+        }
+    }
 
     /** A key's version on one side; null where the record cannot be read. */
     private record Version(Key key, @Nullable VersionDigest digest) {}
@@ -94,7 +99,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
      * The comparison succeeded.
      *
      * @param differingKeys the keys that differ, in storage order
-     * @param resumeAfter the last key compared, or null if no keys remain under the leaves
+     * @param resumeAfter the last key compared, or null if no keys remain in the scope
      */
     record Compared(List<Key> differingKeys, @Nullable Key resumeAfter) implements Result {}
 
@@ -161,7 +166,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
             }
         }
         localResumeAfter = page.resumeAfter();
-        isLocalExhausted = localResumeAfter == null;
+        isLocalExhausted = scope.endsBy(localResumeAfter);
         long waitNanos = chargeForPage(shard().budget(), page);
         if (waitNanos > 0) {
             schedule(waitNanos, this::compareWhenFetched);
@@ -208,7 +213,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
                 peerVersions.add(new Version(version.key(), version.digest()));
             }
             peerResumeAfter = page.resumeAfter();
-            isPeerExhausted = peerResumeAfter == null;
+            isPeerExhausted = scope.endsBy(peerResumeAfter);
             compareWhenFetched();
         }
     }

@@ -59,6 +59,7 @@ public final class RepairResponder {
         }
         switch (request) {
             case RepairRequest.TreeNode node -> serveTreeNode(from, node);
+            case RepairRequest.Segments segments -> serveSegments(from, segments);
             case RepairRequest.LeafVersions leaves -> serveLeafVersions(from, leaves);
             case RepairRequest.RehashLeaves leaves -> serveRehash(from, leaves);
             case RepairRequest.CollectTombstones collect ->
@@ -99,6 +100,10 @@ public final class RepairResponder {
             case RepairRequest.TreeNode node ->
                     sharedReplicaCounts.contains(node.minReplicaCount())
                             && shape.isValidAtSomeDepth(node.level(), node.index());
+            case RepairRequest.Segments segments ->
+                    sharedReplicaCounts.contains(segments.query().minReplicaCount())
+                            && segments.query().boundaries().stream()
+                                    .allMatch(key -> isInPartition(segments, key));
             case RepairRequest.LeafVersions leaves ->
                     sharedReplicaCounts.contains(leaves.minReplicaCount())
                             && shape.isValidAtSomeDepth(leaves.leaves())
@@ -169,6 +174,22 @@ public final class RepairResponder {
                                             view.trusted(),
                                             view.digest(),
                                             view.children()));
+                        });
+    }
+
+    private void serveSegments(NodeId from, RepairRequest.Segments request) {
+        shard.engine()
+                .readSegments(
+                        request.query(),
+                        result -> {
+                            if (result == null) {
+                                reject(from, request, Reason.OVERLOADED);
+                            } else {
+                                shard.reply(
+                                        from,
+                                        new RepairReply.SegmentDigests(
+                                                request.id(), shard.epoch(), result.digests()));
+                            }
                         });
     }
 

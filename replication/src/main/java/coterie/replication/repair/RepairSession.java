@@ -1,6 +1,7 @@
 package coterie.replication.repair;
 
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.repair.LeafComparison.ComparisonScope;
 import coterie.replication.shard.CallFailure;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.PeerCall;
@@ -64,6 +65,7 @@ public final class RepairSession {
     private final Admission admission;
     private final Consumer<Result> listener;
     private final Deque<LeafSpan> pendingSpans = new ArrayDeque<>();
+    private final Deque<ComparisonScope> pendingScopes = new ArrayDeque<>();
     private final List<DifferingKeySearch> searchesAwaitingRepair = new ArrayList<>();
     private List<DifferingKeySearch> searchesInRepair = List.of();
     private int searchesInProgress;
@@ -275,11 +277,9 @@ public final class RepairSession {
         isStartingSearches = true;
         while (abortReason == null
                 && searchesInProgress < MAX_CONCURRENT_SEARCHES
-                && !pendingSpans.isEmpty()) {
-            LeafSpan span = pendingSpans.remove();
+                && !(pendingScopes.isEmpty() && pendingSpans.isEmpty())) {
             searchesInProgress++;
-            new DifferingKeySearch(repairContext, commonRecords, span, this::onKeysFound)
-                    .findNextBatch();
+            startSearch();
         }
         isStartingSearches = false;
         if (searchesInProgress == 0 && !areSearchesFinished) {
@@ -292,6 +292,34 @@ public final class RepairSession {
                 recheckTrees();
             }
         }
+    }
+
+    private void startSearch() {
+        if (pendingScopes.isEmpty() && differingLeaves.hasSegments()) {
+            new SegmentComparison(
+                            repairContext,
+                            commonRecords,
+                            pendingSpans.remove(),
+                            this::onSpanNarrowed,
+                            outcome -> {
+                                abortReason = outcome;
+                                onSpanNarrowed(List.of());
+                            })
+                    .start();
+            return;
+        }
+        ComparisonScope scope =
+                pendingScopes.isEmpty()
+                        ? new ComparisonScope(pendingSpans.remove(), null, null)
+                        : pendingScopes.remove();
+        new DifferingKeySearch(repairContext, commonRecords, scope, this::onKeysFound)
+                .findNextBatch();
+    }
+
+    private void onSpanNarrowed(List<ComparisonScope> scopes) {
+        pendingScopes.addAll(scopes);
+        searchesInProgress--;
+        startSearches();
     }
 
     private void onKeysFound(DifferingKeySearch search) {

@@ -82,7 +82,7 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
 
     void start() {
         armDeadline();
-        queuedNodes.add(new Node(0, 0));
+        queuedNodes.add(new Node(0, 0, VersionDigest.NONE));
         compareQueuedNodes();
     }
 
@@ -108,16 +108,18 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
     private final class Node {
         private final int level;
         private final int index;
+        private final VersionDigest difference;
         private List<VersionDigest> localChildren = List.of();
 
-        Node(int level, int index) {
+        Node(int level, int index, VersionDigest difference) {
+            this.difference = difference;
             this.level = level;
             this.index = index;
         }
 
         void markLeavesDiffering() {
             int width = shape.leafCount() / shape.width(level);
-            leaves.markDiffering(index * width, (index + 1) * width);
+            leaves.markDiffering(index * width, (index + 1) * width, difference);
         }
 
         void compare() {
@@ -139,7 +141,7 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
             if (level == 0) {
                 commit = view.commit();
                 shape = shape.withSplits(view.splits());
-                leaves = new DifferingLeaves(view.splits());
+                leaves = new DifferingLeaves(view.splits(), view.hasSegments());
                 needsLeafSplit = view.needsSplit();
             }
             if (!view.trusted() || view.splits() != shape.splits()) {
@@ -196,14 +198,15 @@ final class TreeComparison extends Operation<TreeComparison.Result> {
             int width = shape.leafCount() / shape.width(level + 1);
             for (int i = 0; i < peerChildren.size(); i++) {
                 int child = index * peerChildren.size() + i;
-                if (peerChildren.get(i).equals(localChildren.get(i))) {
+                VersionDigest childDifference = localChildren.get(i).minus(peerChildren.get(i));
+                if (childDifference.isNone()) {
                     if (!peerChildren.get(i).isNone()) {
                         leaves.markEqual(child * width, (child + 1) * width);
                     }
                 } else if (level + 1 == shape.depth()) {
-                    leaves.markDiffering(child, child + 1);
+                    leaves.markDiffering(child, child + 1, childDifference);
                 } else {
-                    queuedNodes.add(new Node(level + 1, child));
+                    queuedNodes.add(new Node(level + 1, child, childDifference));
                 }
             }
         }

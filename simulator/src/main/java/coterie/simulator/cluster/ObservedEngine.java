@@ -26,6 +26,7 @@ import coterie.storage.Update;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.merkle.Rehash;
+import coterie.storage.merkle.SegmentQuery;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
 import coterie.storage.version.CausalContext;
@@ -258,6 +259,11 @@ final class ObservedEngine implements StorageEngine {
     public void readTreeNode(TreeQuery query, Consumer<@Nullable TreeView> listener) {
         engine.readTreeNode(
                 query, view -> listener.accept(engineFaults.alterTreeView(query, view)));
+    }
+
+    @Override
+    public void readSegments(SegmentQuery query, Consumer<SegmentQuery.@Nullable Result> listener) {
+        engine.readSegments(query, listener);
     }
 
     @Override

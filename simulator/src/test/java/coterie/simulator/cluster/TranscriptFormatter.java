@@ -156,6 +156,8 @@ final class TranscriptFormatter {
                             + leaves.leaves().last()
                             + partition
                             + (leaves.after() == null ? "" : " after " + leaves.after());
+            case RepairRequest.Segments segments ->
+                    "Segments " + segments.query().boundaries() + partition;
             case RepairRequest.RehashLeaves leaves ->
                     "RehashLeaves "
                             + leaves.leaves().first()
@@ -204,6 +206,7 @@ final class TranscriptFormatter {
                             + versions.versions().stream()
                                     .map(version -> version.key().toString())
                                     .collect(Collectors.joining(" ", "[", "]"));
+            case RepairReply.SegmentDigests sums -> "SegmentDigests, " + sums.digests().size();
             case RepairReply.Rehashed _ -> "Rehashed";
             case RepairReply.Totals totals -> "Totals, " + totals.totals().size();
             case RepairReply.Collected collected -> "Collected " + collected.indexes();

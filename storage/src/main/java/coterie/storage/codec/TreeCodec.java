@@ -55,7 +55,13 @@ public final class TreeCodec {
         out.u8(FORMAT);
         out.u32(0);
         out.u64(trees.commit());
-        TreeSnapshot image = trees.image();
+        encodeSnapshot(out, trees.image());
+        CRC32C checksum = new CRC32C();
+        checksum.update(out.array(), CHECKSUMMED_START, out.size() - CHECKSUMMED_START);
+        out.setU32(CHECKSUM_OFFSET, (int) checksum.getValue());
+    }
+
+    static void encodeSnapshot(Output out, TreeSnapshot image) {
         out.varint(image.leafCount());
         encodeRuns(out, image.untrustedLeaves());
         out.varint(image.digests().size());
@@ -65,12 +71,9 @@ public final class TreeCodec {
             out.u64(leaf.digest().high());
             out.u64(leaf.digest().low());
         }
-        CRC32C checksum = new CRC32C();
-        checksum.update(out.array(), CHECKSUMMED_START, out.size() - CHECKSUMMED_START);
-        out.setU32(CHECKSUM_OFFSET, (int) checksum.getValue());
     }
 
-    private static void encodeRuns(Output out, BitSet leaves) {
+    static void encodeRuns(Output out, BitSet leaves) {
         List<int[]> runs = new ArrayList<>();
         int end = 0;
         for (int first = leaves.nextSetBit(0); first >= 0; first = leaves.nextSetBit(end)) {
@@ -107,14 +110,18 @@ public final class TreeCodec {
             throw new MalformedException("saved Merkle trees have a wrong checksum");
         }
         long commit = in.u64();
-        int leafCount = requireAtMost(TreeShape.MAX_LEAVES, in.varint());
-        BitSet untrusted = decodeRuns(in, leafCount);
-        List<LeafDigest> digests = decodeLeaves(in, leafCount, untrusted);
+        TreeSnapshot image = decodeSnapshot(in);
         if (in.remaining() > 0) {
             throw new MalformedException(
                     "saved Merkle trees have " + in.remaining() + " trailing bytes");
         }
-        return new TreesAtCommit(commit, new TreeSnapshot(leafCount, untrusted, digests));
+        return new TreesAtCommit(commit, image);
+    }
+
+    static TreeSnapshot decodeSnapshot(Input in) throws MalformedException {
+        int leafCount = requireAtMost(TreeShape.MAX_LEAVES, in.varint());
+        BitSet untrusted = decodeRuns(in, leafCount);
+        return new TreeSnapshot(leafCount, untrusted, decodeLeaves(in, leafCount, untrusted));
     }
 
     private static int requireAtMost(int max, long number) throws MalformedException {
@@ -127,7 +134,7 @@ public final class TreeCodec {
         return (int) number;
     }
 
-    private static BitSet decodeRuns(Input in, int leafCount) throws MalformedException {
+    static BitSet decodeRuns(Input in, int leafCount) throws MalformedException {
         BitSet set = new BitSet();
         int end = 0;
         for (int remainingRuns = in.count(MIN_RUN_BYTES); remainingRuns > 0; remainingRuns--) {

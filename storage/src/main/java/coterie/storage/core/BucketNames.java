@@ -33,11 +33,7 @@ final class BucketNames {
         for (byte[] row = ceilingKey(index, new byte[1]); row != null; ) {
             String bucket = KeyCodec.decodeListingKey(ByteBuffer.wrap(row)).bucket();
             buckets.add(bucket);
-            // Byte 0 terminates the bucket name, so replacing it with 1 skips all keys of the
-            // bucket.
-            byte[] afterBucket = Arrays.copyOf(row, Short.BYTES + bucket.length() + 1);
-            afterBucket[afterBucket.length - 1] = 1;
-            row = ceilingKey(index, afterBucket);
+            row = ceilingKey(index, afterBucket(row, bucket));
         }
         return buckets;
     }
@@ -55,5 +51,12 @@ final class BucketNames {
             }
             return null;
         }
+    }
+
+    /** Byte 0 terminates the bucket name, so replacing it with 1 skips all keys of the bucket. */
+    static byte[] afterBucket(byte[] listingKey, String bucket) {
+        byte[] after = Arrays.copyOf(listingKey, Short.BYTES + bucket.length() + 1);
+        after[after.length - 1] = 1;
+        return after;
     }
 }

@@ -31,6 +31,7 @@ import coterie.storage.core.UpdateQueue.Work;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.SegmentStore;
 import coterie.storage.merkle.Rehash;
+import coterie.storage.merkle.SegmentQuery;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
 import coterie.storage.table.ShardTable;
@@ -345,6 +346,11 @@ public final class Engine implements StorageEngine {
     public void readTreeNode(TreeQuery query, Consumer<@Nullable TreeView> listener) {
         TreeUpdater.validate(partitioner, query);
         submitTreeTask(new TreeTask.QueryTask(query, listener), listener);
+    }
+
+    @Override
+    public void readSegments(SegmentQuery query, Consumer<SegmentQuery.@Nullable Result> listener) {
+        submitTreeTask(new TreeTask.SegmentTask(query, listener), listener);
     }
 
     @Override

@@ -1,18 +1,18 @@
 package coterie.storage.core;
 
 import coterie.ring.Key;
-import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.Page;
 import coterie.storage.Scan;
 import coterie.storage.core.UpdateQueue.TreeTask;
 import coterie.storage.merkle.Rehash;
+import coterie.storage.merkle.SegmentQuery;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.TreeView;
 import java.io.IOException;
-import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Updates, checkpoints and queries the Merkle trees of one shard. Only the writer calls it, between
@@ -23,16 +23,23 @@ final class ShardTrees {
     /** The maximum number of tree requests that are served between two commits. */
     static final int MAX_TASKS_PER_ITERATION = 64;
 
+    /** The fixed cost of a checkpoint, as a number of leaves that take as much space. */
+    private static final int CHECKPOINT_OVERHEAD = 4;
+
     private final Tables tables;
     private final Partitioner partitioner;
     private final EngineRuntime runtime;
     private final TreeUpdater treeUpdater;
     private final TreeGrowth growth;
+    private final SegmentIndexer indexer;
 
-    /**
-     * Whether the last checkpoint was saved. If not, the next checkpoint must include all
-     * partitions.
-     */
+    private TreeCheckpoint.@Nullable CommitMarker lastFullCheckpoint;
+    private int checkpointNumber;
+
+    /** How many more changes may be appended before they outgrow the last full checkpoint. */
+    private long changeAllowance;
+
+    /** Whether the last checkpoint was saved. If not, the next checkpoint must be full. */
     private boolean isLastCheckpointSaved;
 
     ShardTrees(
@@ -46,6 +53,12 @@ final class ShardTrees {
         this.partitioner = partitioner;
         this.treeUpdater = treeUpdater;
         this.runtime = runtime;
+        this.indexer = new SegmentIndexer(tables, partitioner, treeUpdater.segments(), runtime);
+    }
+
+    /** Returns the time until {@link #runQueuedTasks} has work other than requests. */
+    long waitNanos() {
+        return indexer.waitNanos();
     }
 
     void onGroupSynced(WriteBatch group) {
@@ -64,6 +77,7 @@ final class ShardTrees {
      * @param commit the number of the last commit
      */
     void runQueuedTasks(UpdateQueue queue, long commit, WriteBuffers buffers) {
+        indexer.advance(buffers);
         boolean shouldContinue = true;
         for (int remainingTasks = MAX_TASKS_PER_ITERATION;
                 shouldContinue && remainingTasks > 0;
@@ -75,6 +89,10 @@ final class ShardTrees {
                 case TreeTask.QueryTask(var query, var listener) -> {
                     TreeView view = view(query, commit, buffers);
                     runtime.post(() -> listener.accept(view));
+                }
+                case TreeTask.SegmentTask(var query, var listener) -> {
+                    SegmentQuery.Result result = treeUpdater.segments().read(query);
+                    runtime.post(() -> listener.accept(result));
                 }
                 case TreeTask.RehashTask(var rehash, var listener) -> {
                     Rehash.StepResult step = rehash(rehash, buffers);
@@ -116,16 +134,31 @@ final class ShardTrees {
     }
 
     /**
-     * Returns a checkpoint of the trees that have changed since the last saved checkpoint.
+     * Returns the changes since the last checkpoint. Once the saved changes are as large as the
+     * last full checkpoint, returns a full one, which limits disk space and recovery time.
      *
      * @param state the shard's state after the last commit
      */
     TreeCheckpoint checkpoint(ShardState state) {
         tables.corruptionReports().drainTo(treeUpdater);
-        List<PartitionId> changed = treeUpdater.takeChangedPartitions();
-        List<PartitionId> unsaved = isLastCheckpointSaved ? changed : partitioner.all();
+        TreeCheckpoint checkpoint;
+        if (isLastCheckpointSaved && lastFullCheckpoint != null && changeAllowance > 0) {
+            checkpoint =
+                    TreeCheckpoint.incremental(
+                            lastFullCheckpoint,
+                            ++checkpointNumber,
+                            state.commitNumber(),
+                            treeUpdater.takeChanges(false));
+            changeAllowance -= CHECKPOINT_OVERHEAD + checkpoint.size();
+        } else {
+            checkpoint = TreeCheckpoint.full(treeUpdater, partitioner, state);
+            lastFullCheckpoint = checkpoint.base();
+            checkpointNumber = 0;
+            changeAllowance =
+                    (long) CHECKPOINT_OVERHEAD * partitioner.partitions() + checkpoint.size();
+        }
         isLastCheckpointSaved = false;
-        return TreeCheckpoint.of(treeUpdater, unsaved, state);
+        return checkpoint;
     }
 
     void onCheckpointSaved() {

@@ -13,6 +13,7 @@ import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.TreeCheckpoint.CommitMarker;
 import coterie.storage.core.WriteBatch.RecordSummary;
 import coterie.storage.log.LogTail;
+import coterie.storage.table.RowKeys;
 import coterie.storage.table.ShardTable;
 import coterie.storage.version.PackedEntries;
 import coterie.storage.version.Siblings;
@@ -52,31 +53,38 @@ final class TreeRecovery {
     }
 
     void recoverAfterShutdown(ShardState storedState) {
-        trees = load(tables.readTrees(), commit -> commit == storedState.commitNumber());
+        SortedMap<byte[], ByteBuffer> rows = tables.readTrees();
+        trees = load(rows, commit -> commit == storedState.commitNumber());
+        long _ =
+                restoreChanges(
+                        trees,
+                        rows,
+                        new CommitMarker(storedState.runId(), storedState.commitNumber()));
     }
 
     /** To be called before any entry of the log is replayed into the tables. */
     void recoverAfterCrash(ShardState storedState, LogTail tail) throws IOException {
         SortedMap<byte[], ByteBuffer> rows = tables.readTrees();
         CommitMarker marker = CommitMarker.decode(rows.get(TreeCheckpoint.MARKER_KEY));
-        if (marker == null
-                || marker.runId() != storedState.runId()
-                || marker.commit()
-                        < Math.max(storedState.commitNumber(), tables.readPartialFlushCommit())
-                || tail.hasGap()) {
+        if (marker == null || marker.runId() != storedState.runId() || tail.hasGap()) {
+
             return;
         }
         TreeUpdater loaded = load(rows, commit -> commit <= marker.commit());
+        long savedCommit = restoreChanges(loaded, rows, marker);
+        if (savedCommit < Math.max(storedState.commitNumber(), tables.readPartialFlushCommit())) {
+            return;
+        }
         ShardState lastState;
         try {
-            lastState = applyLogEntries(loaded, marker.commit(), storedState, tail);
+            lastState = applyLogEntries(loaded, savedCommit, storedState, tail);
         } catch (MalformedException _) {
             return; // CommitLogReplay reports the corruption
         }
-        if (lastState.commitNumber() > marker.commit()) {
-            save(TreeCheckpoint.of(loaded, loaded.takeChangedPartitions(), lastState));
+        if (lastState.commitNumber() > savedCommit) {
+            save(TreeCheckpoint.full(loaded, partitioner, lastState));
         }
-        trees = lastState.commitNumber() >= marker.commit() ? loaded : null;
+        trees = lastState.commitNumber() >= savedCommit ? loaded : null;
     }
 
     /** Discards the trees, because the replay found that the log is incomplete. */
@@ -87,7 +95,7 @@ final class TreeRecovery {
     private TreeUpdater load(SortedMap<byte[], ByteBuffer> rows, LongPredicate isCurrent) {
         TreeUpdater loaded = new TreeUpdater(partitioner, false);
         for (PartitionId partition : partitioner.all()) {
-            ByteBuffer row = TreeCheckpoint.joinChunks(rows, partition);
+            ByteBuffer row = TreeCheckpoint.joinChunks(rows, RowKeys.partition(partition));
             if (!row.hasRemaining()) {
                 continue;
             }
@@ -102,6 +110,25 @@ final class TreeRecovery {
             }
         }
         return loaded;
+    }
+
+    /**
+     * Applies the changes that were saved since a full checkpoint, and returns the commit reached.
+     */
+    private long restoreChanges(
+            TreeUpdater loaded, SortedMap<byte[], ByteBuffer> rows, CommitMarker base) {
+        long commit = base.commit();
+        try {
+            TreeCheckpoint next = TreeCheckpoint.readChanges(rows, 0);
+            // The base differs if an older release has saved the trees since.
+            while (next != null && next.base().equals(base) && loaded.restore(next.changes())) {
+                commit = next.commit();
+                next = TreeCheckpoint.readChanges(rows, next.number() + 1);
+            }
+        } catch (MalformedException e) {
+            log.log(System.Logger.Level.WARNING, "the saved Merkle trees cannot be used", e);
+        }
+        return commit;
     }
 
     /** Applies the entries after the checkpoint, and returns the state after the last entry. */

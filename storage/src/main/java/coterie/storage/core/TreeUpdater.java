@@ -1,5 +1,6 @@
 package coterie.storage.core;
 
+import coterie.ring.HashRange;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
@@ -7,17 +8,19 @@ import coterie.storage.Page;
 import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.StoredRecord;
+import coterie.storage.merkle.CollectionSegments;
 import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.MerkleForest;
 import coterie.storage.merkle.RecordChange;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.RehashRange;
+import coterie.storage.merkle.TreeChanges;
 import coterie.storage.merkle.TreeContribution;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.TreeSnapshot;
 import coterie.storage.merkle.TreeView;
-import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +37,7 @@ public final class TreeUpdater {
 
     private final Partitioner partitioner;
     private final MerkleForest forest;
+    private final CollectionSegments segments;
 
     /**
      * @param empty whether the shard has no records, in which case the trees are trusted from the
@@ -42,6 +46,7 @@ public final class TreeUpdater {
     public TreeUpdater(Partitioner partitioner, boolean empty) {
         this.partitioner = partitioner;
         this.forest = new MerkleForest(new TreeShape(partitioner), empty);
+        this.segments = new CollectionSegments(empty);
     }
 
     /**
@@ -79,12 +84,15 @@ public final class TreeUpdater {
             @Nullable TreeContribution before,
             boolean wasCorrupt,
             @Nullable TreeContribution after) {
-        forest.apply(new RecordChange(partitioner.of(key), key, before, after, wasCorrupt));
+        RecordChange change = new RecordChange(partitioner.of(key), key, before, after, wasCorrupt);
+        forest.apply(change);
+        segments.apply(change);
     }
 
     /** Called when a read finds a record that fails its checksum. */
     public void onCorruptRecord(Key key) {
         forest.onCorruptRecord(partitioner.of(key), key);
+        segments.onCorruptRecord(key);
     }
 
     /**
@@ -93,6 +101,7 @@ public final class TreeUpdater {
      */
     public void markAllUntrusted() {
         forest.invalidateAll();
+        segments.invalidate(new HashRange(0, -1L));
     }
 
     /**
@@ -102,7 +111,10 @@ public final class TreeUpdater {
      * @throws IllegalArgumentException if there is no such node
      */
     public TreeView view(TreeQuery query, long commit) {
-        return forest.view(query, commit);
+        TreeView view = forest.view(query, commit);
+        return query.level() == 0 && segments.hasBoundaries(partitioner.range(query.partition()))
+                ? view.withSegments()
+                : view;
     }
 
     /**
@@ -118,6 +130,7 @@ public final class TreeUpdater {
         int last = leaves.last();
         if (rehash.fromScratch()) {
             forest.invalidate(partition, first, last);
+            segments.invalidate(shape(partition).range(partition, leaves));
         }
         int records = 0;
         long bytes = 0;
@@ -129,6 +142,9 @@ public final class TreeUpdater {
             if (leafRange == null) {
                 break;
             }
+            if (skipSegmentAfter(partition, leafRange.after())) {
+                continue;
+            }
             Page<Scan.Entry, Key> page =
                     pageReader.apply(
                             new Scan(
@@ -137,20 +153,35 @@ public final class TreeUpdater {
                                     leafRange.after(),
                                     rehash.maxRecords() - workDone,
                                     rehash.maxBytes() - bytes));
+            boolean hasSkipped = false;
             for (Scan.Entry entry : page.entries()) {
                 Key key = entry.key();
                 forest.addScannedRecord(
                         partition, leafRange, key, contributionOf(key, entry.lookup()));
                 bytes += OVERHEAD_BYTES + entry.lookup().siblings().sizeBytes();
+                hasSkipped = skipSegmentAfter(partition, key);
+                if (hasSkipped) {
+                    break;
+                }
             }
             records += page.entries().size();
             workDone += page.entries().size();
-            if (page.resumeAfter() == null) {
+            if (page.resumeAfter() == null && !hasSkipped) {
                 forest.finishRange(partition, leafRange);
             }
         }
         return new Rehash.StepResult(
                 records, bytes, forest.untrustedLeafCount(partition, first, last));
+    }
+
+    /** Without this, one corrupt record would make a rehash read its whole collection. */
+    private boolean skipSegmentAfter(PartitionId partition, @Nullable Key lastScanned) {
+        TreeChanges.Segment segment =
+                lastScanned == null ? null : segments.knownSegmentAfter(lastScanned);
+        if (segment != null) {
+            forest.skipSegment(partition, segment.end(), Objects.requireNonNull(segment.sum()));
+        }
+        return segment != null;
     }
 
     /**
@@ -191,9 +222,17 @@ public final class TreeUpdater {
         forest.reshape(partition, shape);
     }
 
-    /** See {@link MerkleForest#takeChangedPartitions}. */
-    public List<PartitionId> takeChangedPartitions() {
-        return forest.takeChangedPartitions();
+    CollectionSegments segments() {
+        return segments;
+    }
+
+    /**
+     * Returns the changes since the last checkpoint, or all segments and no leaves for a full one.
+     */
+    TreeChanges takeChanges(boolean isFull) {
+        TreeChanges changes = isFull ? segments.takeAll() : segments.takeChanges(forest.changes());
+        forest.clearChanges();
+        return changes;
     }
 
     /** Returns a copy of a partition's trees for a checkpoint. */
@@ -207,12 +246,27 @@ public final class TreeUpdater {
      * @return false if the partition or the number of leaves is invalid
      */
     public boolean restore(PartitionId partition, TreeSnapshot image) {
-        if (image.leafCount()
-                        != new TreeShape(partitioner).withMinLeaves(image.leafCount()).leafCount()
-                || partition.value() >= partitioner.partitions()) {
+        if (!isValid(partition, image)) {
             return false;
         }
         forest.restore(partition, image);
         return true;
+    }
+
+    /** Applies saved changes, or returns false if a partition or a number of leaves is invalid. */
+    boolean restore(TreeChanges changes) {
+        if (!changes.leaves().stream()
+                .allMatch(part -> isValid(part.partition(), part.snapshot()))) {
+            return false;
+        }
+        changes.leaves().forEach(forest::restore);
+        segments.restore(changes);
+        return true;
+    }
+
+    private boolean isValid(PartitionId partition, TreeSnapshot image) {
+        return image.leafCount()
+                        == new TreeShape(partitioner).withMinLeaves(image.leafCount()).leafCount()
+                && partition.value() < partitioner.partitions();
     }
 }

@@ -9,6 +9,7 @@ import coterie.storage.RegisterRowUpdate;
 import coterie.storage.RegisterUpdateListener;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.merkle.Rehash;
+import coterie.storage.merkle.SegmentQuery;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
 import java.util.ArrayDeque;
@@ -153,6 +154,10 @@ public final class UpdateQueue {
 
         /** A request for one tree node. */
         record QueryTask(TreeQuery query, Consumer<@Nullable TreeView> listener)
+                implements TreeTask {}
+
+        /** A request for digests within collections. */
+        record SegmentTask(SegmentQuery query, Consumer<SegmentQuery.@Nullable Result> listener)
                 implements TreeTask {}
 
         /** A request for one step of recomputing leaves. */

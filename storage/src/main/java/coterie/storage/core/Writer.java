@@ -88,7 +88,7 @@ public final class Writer {
         long idleNanos = diskSpace.isFull() ? DISK_RECHECK_NANOS : Long.MAX_VALUE;
         long writerWaitNanos =
                 buffers.unsyncedBatch().isEmpty() ? idleNanos : Math.max(0, nanosUntilSync());
-        return Math.min(writerWaitNanos, flusher.waitNanos());
+        return Math.min(writerWaitNanos, Math.min(flusher.waitNanos(), trees.waitNanos()));
     }
 
     private long nanosUntilSync() {

@@ -44,7 +44,7 @@ public final class MerkleForest {
     /** Replaces a partition's trees with untrusted ones of another shape. */
     public void reshape(PartitionId partition, TreeShape newShape) {
         partitions[partition.value()] = new PartitionTrees(newShape, partition, false);
-        changedPartitions.set(partition.value());
+        invalidate(partition, 0, newShape.leafCount() - 1); // marks the leaves as changed
     }
 
     private PartitionTrees treesOf(PartitionId partition) {
@@ -61,11 +61,17 @@ public final class MerkleForest {
         return treesOf(partition);
     }
 
-    /** The partitions whose trees may have changed since the last call. */
-    public List<PartitionId> takeChangedPartitions() {
-        List<PartitionId> result = changedPartitions.stream().mapToObj(PartitionId::of).toList();
+    /** The leaves that may have changed since {@link #clearChanges}. */
+    public List<TreeChanges.Leaves> changes() {
+        return changedPartitions.stream()
+                .mapToObj(number -> treesOf(PartitionId.of(number)).changes())
+                .toList();
+    }
+
+    public void clearChanges() {
+        changedPartitions.stream()
+                .forEach(number -> treesOf(PartitionId.of(number)).clearChanges());
         changedPartitions.clear();
-        return result;
     }
 
     /** Whether every leaf of the partition matches the stored records. */
@@ -125,6 +131,11 @@ public final class MerkleForest {
         treesForUpdate(partition).addScannedRecord(range, key, contribution);
     }
 
+    /** Adds the segment that starts after the last scanned record, in place of its records. */
+    public void skipSegment(PartitionId partition, Key end, SegmentSum sum) {
+        treesForUpdate(partition).skipSegment(end, sum);
+    }
+
     /** Marks the range's leaves as trusted, after all its records were scanned. */
     public void finishRange(PartitionId partition, RehashRange range) {
         treesForUpdate(partition).finishRange(range);
@@ -145,7 +156,13 @@ public final class MerkleForest {
         TreeShape currentShape = trees.shape();
         if (query.level() > currentShape.depth()) {
             return new TreeView(
-                    commit, false, VersionDigest.NONE, List.of(), currentShape.splits(), false);
+                    commit,
+                    false,
+                    VersionDigest.NONE,
+                    List.of(),
+                    currentShape.splits(),
+                    false,
+                    false);
         }
         int fanOut = currentShape.fanOut(query.level());
         List<VersionDigest> children = new ArrayList<>(fanOut);
@@ -154,7 +171,8 @@ public final class MerkleForest {
             children.add(trees.digest(query.minReplicaCount(), query.level() + 1, firstChild + i));
         }
         VersionDigest sum = trees.digest(query.minReplicaCount(), query.level(), query.index());
-        return new TreeView(commit, trees.isTrusted(), sum, children, currentShape.splits(), false);
+        return new TreeView(
+                commit, trees.isTrusted(), sum, children, currentShape.splits(), false, false);
     }
 
     /** Returns a snapshot of the partition's trees for saving. */
@@ -172,5 +190,14 @@ public final class MerkleForest {
         PartitionTrees trees = new PartitionTrees(savedShape, partition, true);
         trees.restore(snapshot);
         partitions[partition.value()] = trees;
+    }
+
+    /** Replaces some leaves with saved ones, whose tree must have a valid size. */
+    public void restore(TreeChanges.Leaves leaves) {
+        TreeShape savedShape = shape.withMinLeaves(leaves.snapshot().leafCount());
+        if (!savedShape.equals(shape(leaves.partition()))) {
+            reshape(leaves.partition(), savedShape);
+        }
+        treesForUpdate(leaves.partition()).restore(leaves);
     }
 }

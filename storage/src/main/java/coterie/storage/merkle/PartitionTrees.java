@@ -37,6 +37,7 @@ final class PartitionTrees {
     private final TreeShape shape;
     private final PartitionId partition;
     private final BitSet untrustedLeaves = new BitSet();
+    private final BitSet changedLeaves = new BitSet();
     private final NavigableSet<Key> corruptKeys = new TreeSet<>(STORAGE_ORDER);
     private @Nullable MerkleTree[] byReplicaCount = {};
     private @Nullable Key lastScannedKey;
@@ -84,6 +85,7 @@ final class PartitionTrees {
     void apply(RecordChange change) {
         Key key = change.key();
         int leaf = leafOf(key);
+        changedLeaves.set(leaf);
         boolean wasKnownCorrupt = corruptKeys.remove(key);
         if (change.wasCorrupt() && !wasKnownCorrupt && isIncluded(key)) {
             invalidate(leaf, leaf);
@@ -101,6 +103,7 @@ final class PartitionTrees {
 
     void invalidate(int firstLeaf, int lastLeaf) {
         untrustedLeaves.set(firstLeaf, lastLeaf + 1);
+        changedLeaves.set(firstLeaf, lastLeaf + 1);
         for (MerkleTree tree : byReplicaCount) {
             for (int leaf = firstLeaf; tree != null && leaf <= lastLeaf; leaf++) {
                 tree.clear(leaf);
@@ -155,6 +158,7 @@ final class PartitionTrees {
                     key + " was scanned out of order, after " + lastScannedKey);
         }
         untrustedLeaves.clear(range.firstLeaf(), leaf);
+        changedLeaves.set(range.firstLeaf(), leaf);
         lastScannedKey = key;
         if (contribution != null) {
             add(leaf, contribution, false);
@@ -163,9 +167,15 @@ final class PartitionTrees {
         }
     }
 
+    void skipSegment(Key end, SegmentSum sum) {
+        sum.parts().forEach(part -> add(leafOf(end), part, false));
+        lastScannedKey = end;
+    }
+
     /** Marks the range's leaves as trusted, after all its records were scanned. */
     void finishRange(RehashRange range) {
         untrustedLeaves.clear(range.firstLeaf(), range.lastLeaf() + 1);
+        changedLeaves.set(range.firstLeaf(), range.lastLeaf() + 1);
         lastScannedKey = null;
     }
 
@@ -182,9 +192,39 @@ final class PartitionTrees {
         return sum;
     }
 
+    private BitSet leavesToRecompute() {
+        BitSet leaves = (BitSet) untrustedLeaves.clone();
+        corruptKeys.forEach(key -> leaves.set(leafOf(key)));
+        return leaves;
+    }
+
+    void clearChanges() {
+        changedLeaves.clear();
+    }
+
+    TreeChanges.Leaves changes() {
+        BitSet untrusted = leavesToRecompute();
+        untrusted.and(changedLeaves);
+        PackedDigests digests = new PackedDigests();
+        for (int replicaCount = 1; replicaCount < byReplicaCount.length; replicaCount++) {
+            MerkleTree tree = byReplicaCount[replicaCount];
+            for (int leaf = changedLeaves.nextSetBit(0);
+                    tree != null && leaf >= 0;
+                    leaf = changedLeaves.nextSetBit(leaf + 1)) {
+                VersionDigest digest = tree.digest(shape.depth(), leaf);
+                if (!digest.isNone() && !untrusted.get(leaf)) {
+                    digests.append(replicaCount, leaf, digest.high(), digest.low());
+                }
+            }
+        }
+        return new TreeChanges.Leaves(
+                partition,
+                (BitSet) changedLeaves.clone(),
+                new TreeSnapshot(shape.leafCount(), untrusted, digests));
+    }
+
     TreeSnapshot snapshot() {
-        BitSet leavesToRecompute = (BitSet) untrustedLeaves.clone();
-        corruptKeys.forEach(key -> leavesToRecompute.set(leafOf(key)));
+        BitSet leavesToRecompute = leavesToRecompute();
         PackedDigests digests = new PackedDigests();
         for (int replicaCount = 1; replicaCount < byReplicaCount.length; replicaCount++) {
             MerkleTree tree = byReplicaCount[replicaCount];
@@ -195,8 +235,14 @@ final class PartitionTrees {
         return new TreeSnapshot(shape.leafCount(), leavesToRecompute, digests);
     }
 
+    void restore(TreeChanges.Leaves leaves) {
+        leaves.changed().stream().forEach(leaf -> invalidate(leaf, leaf));
+        untrustedLeaves.andNot(leaves.changed());
+        restore(leaves.snapshot());
+    }
+
+    /** The snapshot's leaves must be empty and trusted here. */
     void restore(TreeSnapshot snapshot) {
-        untrustedLeaves.clear();
         untrustedLeaves.or(snapshot.untrustedLeaves());
         for (TreeSnapshot.LeafDigest leaf : snapshot.digests()) {
             add(leaf.leaf(), new TreeContribution(leaf.replicaCount(), leaf.digest()), false);

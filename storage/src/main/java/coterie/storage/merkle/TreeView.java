@@ -12,6 +12,7 @@ import java.util.List;
  * @param children the children's digests from left to right; empty for a leaf
  * @param splits the tree's {@link TreeShape#splits}
  * @param needsSplit for a root, whether a {@link Rehash} of all leaves would split them
+ * @param hasSegments for a root, whether the partition may have {@link CollectionSegments}
  */
 public record TreeView(
         long commit,
@@ -19,9 +20,14 @@ public record TreeView(
         VersionDigest digest,
         List<VersionDigest> children,
         int splits,
-        boolean needsSplit) {
+        boolean needsSplit,
+        boolean hasSegments) {
 
     public TreeView withNeedsSplit() {
-        return new TreeView(commit, trusted, digest, children, splits, true);
+        return new TreeView(commit, trusted, digest, children, splits, true, hasSegments);
+    }
+
+    public TreeView withSegments() {
+        return new TreeView(commit, trusted, digest, children, splits, needsSplit, true);
     }
 }

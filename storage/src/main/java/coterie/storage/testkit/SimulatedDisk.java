@@ -71,6 +71,7 @@ public final class SimulatedDisk {
     private long endBytes;
     private long maxTransactionBytes = Long.MAX_VALUE;
     private int oversizedTransactions;
+    private long scannedValues;
     private boolean failsCursors;
     private boolean keepsActorOfCorruptRecords;
 
@@ -299,6 +300,15 @@ public final class SimulatedDisk {
      */
     public void setMaxTransactionBytes(long maxBytes) {
         maxTransactionBytes = maxBytes;
+    }
+
+    /** How many values cursors have read from the tables. */
+    public long scannedValues() {
+        return scannedValues;
+    }
+
+    void onValueScanned() {
+        scannedValues++;
     }
 
     /** How many transactions exceeded {@link #setMaxTransactionBytes}. */

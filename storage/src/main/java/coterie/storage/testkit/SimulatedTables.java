@@ -52,7 +52,7 @@ final class SimulatedTables implements SortedTables {
         };
     }
 
-    private static final class MapCursor implements Cursor {
+    private final class MapCursor implements Cursor {
 
         private final NavigableMap<byte[], byte[]> rows;
 
@@ -92,6 +92,7 @@ final class SimulatedTables implements SortedTables {
 
         @Override
         public ByteBuffer value() {
+            disk.onValueScanned();
             return ByteBuffer.wrap(Objects.requireNonNull(row).getValue());
         }
 

@@ -160,6 +160,7 @@ final class ShardTreesTest {
                 new TreeMap<>(shard.disk().table(ShardTable.TREES));
         write("v");
         flush();
+        shard.disk().table(ShardTable.TREES).clear();
         shard.disk().table(ShardTable.TREES).putAll(oldCheckpoint);
         shard.crash();
 

@@ -1,6 +1,7 @@
 package coterie.storage.core;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -14,6 +15,7 @@ import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.PendingRepairCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.codec.RegisterRowCodec;
+import coterie.storage.codec.TreeChangesCodec;
 import coterie.storage.codec.TreeCodec;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.table.ExpiryRows;
@@ -75,6 +77,19 @@ class StoredBytesFuzzTest {
         fuzz(golden("trees-1"), bytes -> TreeCodec.decode(withValidChecksum(bytes)));
         fuzz(RegisterRowCodec.encode(STATE), RegisterRowCodec::decode);
         fuzz(STATE, bytes -> ShardState.decode(withValidChecksum(bytes)));
+    }
+
+    @Test
+    void treeChangesAreReadOrRejected() throws MalformedException {
+        String digest = "000000000000000a" + "000000000000000b";
+        String key = "026240" + "03632f31";
+        String leaves = "01" + "0005" + "8020" + "00" + "01" + "0307" + digest + "010701";
+        byte[] changes =
+                HexFormat.of().parseHex(leaves + "01" + key + "0103" + digest + "01" + key + "01");
+        Output out = new Output();
+        TreeChangesCodec.encode(out, TreeChangesCodec.decode(new Input(changes)));
+        assertThat(out.toBytes()).isEqualTo(changes);
+        fuzz(changes, bytes -> TreeChangesCodec.decode(new Input(bytes)));
     }
 
     @Test

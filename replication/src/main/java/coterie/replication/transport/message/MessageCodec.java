@@ -107,6 +107,16 @@ public final class MessageCodec {
             case PeerReply.Refused.KIND -> PeerReply.Refused.decode(id, epoch, in);
             case PeerReply.HintDelivered.KIND -> PeerReply.HintDelivered.decode(id, epoch, in);
             case PeerReply.Ack.KIND -> new PeerReply.Ack(id, epoch);
+            default -> decodeRepairBody(kind, id, epoch, in);
+        };
+    }
+
+    private static @Nullable Message decodeRepairBody(int kind, long id, Epoch epoch, Input in)
+            throws MalformedException {
+        return switch (kind) {
+            case RepairRequest.Segments.KIND -> RepairRequest.Segments.decode(id, epoch, in);
+            case RepairReply.SegmentDigests.KIND ->
+                    RepairReply.SegmentDigests.decode(id, epoch, in);
             case RepairRequest.FoldTotals.KIND -> RepairRequest.FoldTotals.decode(id, epoch, in);
             case RepairReply.Totals.KIND ->
                     new RepairReply.Totals(id, epoch, CounterSubtotalVersion.decode(in));
@@ -134,6 +144,13 @@ public final class MessageCodec {
             case RepairReply.Verified.KIND -> RepairReply.Verified.decode(id, epoch, in);
             case RepairReply.Records.KIND -> RepairReply.Records.decode(id, epoch, in);
             case RepairReply.Missing.KIND -> RepairReply.Missing.decode(id, epoch, in);
+            default -> decodeRegisterBody(kind, id, epoch, in);
+        };
+    }
+
+    private static @Nullable Message decodeRegisterBody(int kind, long id, Epoch epoch, Input in)
+            throws MalformedException {
+        return switch (kind) {
             case RegisterRequest.AcceptorCall.KIND ->
                     RegisterRequest.AcceptorCall.decode(id, epoch, in);
             case RegisterRequest.Propose.KIND -> RegisterRequest.Propose.decode(id, epoch, in);

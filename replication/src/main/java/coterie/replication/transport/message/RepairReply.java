@@ -9,6 +9,7 @@ import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.map.CounterSubtotalVersion;
+import coterie.storage.merkle.SegmentQuery;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.CausalContext;
@@ -279,6 +280,38 @@ public sealed interface RepairReply extends PeerReply {
         @Override
         public void encode(Output out) {
             CounterSubtotalVersion.encode(out, totals);
+        }
+    }
+
+    /** A digest for each requested range, or null where the replica does not know it. */
+    record SegmentDigests(long id, Epoch epoch, List<@Nullable VersionDigest> digests)
+            implements RepairReply {
+        static final int KIND = 0x99;
+        private static final int KNOWN = 1;
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u8(digests.size());
+            for (VersionDigest digest : digests) {
+                out.u8(digest == null ? 0 : KNOWN);
+                if (digest != null) {
+                    MessageFields.putDigest(out, digest);
+                }
+            }
+        }
+
+        static SegmentDigests decode(long id, Epoch epoch, Input in) throws MalformedException {
+            int count = MessageFields.requireAtMost(SegmentQuery.MAX_RANGES, in.u8(), "digests");
+            List<@Nullable VersionDigest> digests = new ArrayList<>(count);
+            for (int i = 0; i < count; i++) {
+                digests.add((in.u8() & KNOWN) == 0 ? null : MessageFields.readDigest(in));
+            }
+            return new SegmentDigests(id, epoch, digests);
         }
     }
 }

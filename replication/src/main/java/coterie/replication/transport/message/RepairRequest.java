@@ -10,6 +10,7 @@ import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.merkle.LeafSpan;
+import coterie.storage.merkle.SegmentQuery;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.version.CausalContext;
 import java.util.ArrayList;
@@ -435,6 +436,46 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
             Phase[] phases = Phase.values();
             Phase phase = phases[MessageFields.requireAtMost(phases.length - 1, in.u8(), "phases")];
             return new FoldTotals(id, epoch, partition, phase, MessageFields.readKey(in));
+        }
+    }
+
+    /**
+     * Requests the digests of key ranges within collections. The reply is {@link
+     * RepairReply.SegmentDigests}.
+     */
+    record Segments(long id, Epoch epoch, PartitionId partition, SegmentQuery.Between query)
+            implements RepairRequest<RepairReply.SegmentDigests> {
+        static final int KIND = 0x1C;
+
+        @Override
+        public Class<RepairReply.SegmentDigests> replyType() {
+            return RepairReply.SegmentDigests.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u16(partition.value());
+            out.u8(query.minReplicaCount());
+            out.u8(query.boundaries().size());
+            query.boundaries().forEach(key -> MessageFields.putKey(out, key));
+        }
+
+        static Segments decode(long id, Epoch epoch, Input in) throws MalformedException {
+            PartitionId partition = MessageFields.readPartition(in);
+            int minReplicaCount = MessageFields.readReplicaCount(in);
+            int count =
+                    MessageFields.requireAtMost(SegmentQuery.MAX_RANGES + 1, in.u8(), "boundaries");
+            List<Key> boundaries = new ArrayList<>(count);
+            for (int i = 0; i < count; i++) {
+                boundaries.add(MessageFields.readKey(in));
+            }
+            return new Segments(
+                    id, epoch, partition, new SegmentQuery.Between(minReplicaCount, boundaries));
         }
     }
 }

@@ -47,6 +47,8 @@ class MessageCodecTest {
                     "Versions",
                     "RehashLeaves",
                     "Rehashed",
+                    "Segments",
+                    "SegmentDigests",
                     "CollectTombstones",
                     "FoldTotals",
                     "Totals",

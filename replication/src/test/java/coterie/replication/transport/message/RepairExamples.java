@@ -9,6 +9,7 @@ import coterie.storage.Purge;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.map.CounterSubtotalVersion;
 import coterie.storage.merkle.LeafSpan;
+import coterie.storage.merkle.SegmentQuery;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.CausalContext;
@@ -55,7 +56,14 @@ final class RepairExamples {
         int leaves = TreeShape.MAX_BASE_LEAVES << (2 * splits);
         int firstLeaf = random.nextInt(leaves);
         int lastLeaf = random.nextInt(firstLeaf, leaves);
-        return switch (random.nextInt(8)) {
+        return switch (random.nextInt(9)) {
+            case 8 ->
+                    new RepairRequest.Segments(
+                            id,
+                            epoch,
+                            partition,
+                            new SegmentQuery.Between(
+                                    replicaCount, Gen.lists(KEYS, 0, 17).generate(random)));
             case 0 ->
                     new RepairRequest.TreeNode(
                             id,
@@ -109,7 +117,14 @@ final class RepairExamples {
     }
 
     static RepairReply reply(long id, Epoch epoch, SplittableGenerator random) {
-        return switch (random.nextInt(8)) {
+        return switch (random.nextInt(9)) {
+            case 8 ->
+                    new RepairReply.SegmentDigests(
+                            id,
+                            epoch,
+                            Gen.lists(DIGESTS, 0, 16).generate(random).stream()
+                                    .map(digest -> digest.low() < 0 ? null : digest)
+                                    .toList());
             case 7 ->
                     new RepairReply.Totals(
                             id,

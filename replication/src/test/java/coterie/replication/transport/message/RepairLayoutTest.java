@@ -13,11 +13,13 @@ import coterie.storage.ReplicatedRecord;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.merkle.LeafSpan;
+import coterie.storage.merkle.SegmentQuery;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Dot;
 import coterie.storage.version.Siblings;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.HexFormat;
@@ -49,6 +51,17 @@ class RepairLayoutTest {
         Output out = new Output();
         MessageCodec.encode(message, out);
         assertThat(HexFormat.of().formatHex(out.toBytes())).isEqualTo(hex);
+    }
+
+    @Test
+    void encodesSegments() {
+        assertLayout(
+                new RepairRequest.Segments(
+                        ID, EPOCH, PARTITION, new SegmentQuery.Between(2, List.of(KEY))),
+                "1c" + HEADER + "003f" + "02" + "01" + KEY_BYTES);
+        assertLayout(
+                new RepairReply.SegmentDigests(ID, EPOCH, Arrays.asList(null, DIGEST)),
+                "99" + HEADER + "02" + "00" + "01" + DIGEST_BYTES);
     }
 
     @Test
