@@ -165,6 +165,28 @@ class MapClusterTest {
     }
 
     @Test
+    void oneSlowTransferBringsAReplicaOfABusyMapUpToDate() {
+        addEntries(100, i -> MapEntry.flag("f" + i));
+        dropWritesTo(2);
+        increment(0, "");
+        List<Message> transfers = new ArrayList<>();
+        cluster.interceptor.dropFilter =
+                (_, message) -> message instanceof WriteRequest.Replicate && transfers.add(message);
+        for (int i = 0; i < 10; i++) {
+            increment(0, "");
+            cluster.advanceMillis(15);
+        }
+        assertThat(transfers).hasSize(1);
+
+        List<WriteRequest<?>> sent = recordWrites();
+        cluster.machines.get(0).process().send(cluster.machines.get(2).id(), transfers.getFirst());
+        cluster.advanceMillis(200);
+
+        assertThat(sent).hasSize(1);
+        assertConverged(11, 101);
+    }
+
+    @Test
     void aPatchWaitsForTheOneThatItHasOvertaken() {
         addEntries(100, i -> MapEntry.flag("f" + i));
         List<Message> delayed = new ArrayList<>();

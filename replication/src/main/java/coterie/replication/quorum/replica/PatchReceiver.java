@@ -11,20 +11,31 @@ import coterie.storage.UpdateOutcome;
 import coterie.storage.version.Dot;
 import coterie.storage.version.MapPatch;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
  * Stores the patches of large maps in causal order. With several coordinators, a patch often
  * overtakes one that it builds on. It then waits briefly, because rejecting it would make its
  * sender transfer the whole map.
+ *
+ * <p>If the missing update does not arrive, only the newest patch is rejected. The whole map that
+ * follows it lets the earlier and the later ones apply. If each were rejected in turn, a replica of
+ * a busy map would never catch up.
  */
 final class PatchReceiver {
 
     static final long MAX_WAIT_NANOS = 50_000_000;
+
+    /** How long a whole map may take to arrive before it is requested again. */
+    static final long MAX_TRANSFER_NANOS = 500_000_000;
 
     /** The limit on the memory of a shard's waiting patches. Further patches do not wait. */
     static final long MAX_WAITING_BYTES = 2 << 20;
@@ -34,8 +45,12 @@ final class PatchReceiver {
     /** Most of a request's time is left for sending the whole map. */
     private static final int TIMEOUT_TO_WAIT_RATIO = 4;
 
+    private static final Comparator<Delivery> CAUSAL_ORDER =
+            Comparator.comparingLong(Delivery::causalRank);
+
     private final ShardContext shard;
     private final Map<Key, List<Delivery>> waiting = new HashMap<>();
+    private final Set<Key> requestedMaps = new HashSet<>();
     private long waitingBytes;
 
     PatchReceiver(ShardContext shard) {
@@ -53,10 +68,17 @@ final class PatchReceiver {
         }
     }
 
+    private void requestWholeMap(Key key) {
+        if (requestedMaps.add(key)) {
+            shard.environment().schedule(MAX_TRANSFER_NANOS, () -> requestedMaps.remove(key));
+            Collections.max(Objects.requireNonNull(waiting.get(key)), CAUSAL_ORDER).stopWaiting();
+        }
+    }
+
     private void retry(Key key) {
         List<Delivery> deliveries = waiting.remove(key);
         if (deliveries != null) {
-            deliveries.sort(Comparator.comparingLong(Delivery::causalRank));
+            deliveries.sort(CAUSAL_ORDER);
             for (Delivery delivery : deliveries) {
                 waitingBytes -= delivery.bytes();
                 delivery.isWaiting = false;
@@ -129,19 +151,31 @@ final class PatchReceiver {
             isWaiting = true;
             waitingBytes += bytes();
             waiting.computeIfAbsent(key, _ -> new ArrayList<>()).add(this);
+            armTimer();
+        }
+
+        private void armTimer() {
             if (!hasTimer) {
                 hasTimer = true;
                 long waitNanos = Math.min(MAX_WAIT_NANOS, timeoutNanos / TIMEOUT_TO_WAIT_RATIO);
-                shard.environment().schedule(waitNanos, this::onOverdue);
+                shard.environment().schedule(waitNanos, this::onTimer);
+            }
+        }
+
+        private void onTimer() {
+            hasTimer = false;
+            if (isWaiting && shard.environment().nanos() - startNanos >= timeoutNanos / 2) {
+                stopWaiting();
+            } else if (isWaiting) {
+                armTimer();
+                requestWholeMap(key);
             }
         }
 
         /** Tries once more, because a repair may have brought the missing update. */
-        private void onOverdue() {
+        void stopWaiting() {
             isOverdue = true;
-            if (isWaiting) {
-                retry(key);
-            }
+            retry(key);
         }
     }
 }
