@@ -10,6 +10,7 @@ import coterie.cli.api.DynamoClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
+import coterie.cli.testkit.RandomText;
 import coterie.cli.transfer.ExportIndex;
 import coterie.cli.transfer.ImportCommand;
 import coterie.cli.transfer.ImportedLine;
@@ -152,7 +153,7 @@ class CommandEdgeCasesTest {
                             "PUT",
                             "/v1/kv/large/" + i,
                             Map.of("Coterie-W", "all"),
-                            new byte[500_000])
+                            RandomText.of(500_000).getBytes(UTF_8))
                     .requireSuccess();
         }
         // A backup moves the values from the commit log into the data files.

@@ -29,6 +29,19 @@ public record ReplicatedRecord(Siblings siblings, int replicaCount) {
      * that a read detects replicas with different values under the same dot.
      */
     public VersionDigest digest(Key key) {
+        return VersionDigest.of(key, siblings, replicaCount).plus(digestOfValues());
+    }
+
+    private VersionDigest digestOfValues() {
+        if (siblings.values().size() == 1
+                && siblings.values().getFirst().value() instanceof Content content
+                && content.isCompressed()) {
+            // The same result as below, without decompressing.
+            return new VersionDigest(
+                    31 * siblings.values().getFirst().writtenAtMillis()
+                            + content.contentType().hashCode(),
+                    Integer.toUnsignedLong(content.checksum()));
+        }
         CRC32C valueChecksum = new CRC32C();
         long metadataHash = 0;
         if (siblings.values() instanceof PackedEntries packed) {
@@ -42,7 +55,6 @@ public record ReplicatedRecord(Siblings siblings, int replicaCount) {
                 }
             }
         }
-        return VersionDigest.of(key, siblings, replicaCount)
-                .plus(new VersionDigest(metadataHash, valueChecksum.getValue()));
+        return new VersionDigest(metadataHash, valueChecksum.getValue());
     }
 }

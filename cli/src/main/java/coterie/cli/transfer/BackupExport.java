@@ -11,8 +11,10 @@ import coterie.http.ExportDocuments;
 import coterie.http.keys.ObjectDocument;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.server.BackupReader;
+import coterie.storage.lmdb.NativeCode;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import java.io.BufferedOutputStream;
@@ -76,6 +78,9 @@ final class BackupExport implements BackupReader.Visitor {
         if (metadata.strong().isInUse()) {
             reportMissingPartitions(
                     backups, metadata.strong().replicaCount(), "all with strong keys");
+        }
+        if (metadata.supports(ClusterVersion.V0_4)) {
+            NativeCode.loadZstd(directory);
         }
         backups.read(this);
         flush();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
+import coterie.cli.testkit.RandomText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -89,8 +90,9 @@ class FullDiskStartTest {
     }
 
     private int writeUntilDiskIsFull() {
+        String value = RandomText.of(VALUE_BYTES);
         for (int i = 0; ; i++) {
-            CliResult put = runCommand("put", "b", "k" + i, "x".repeat(VALUE_BYTES));
+            CliResult put = runCommand("put", "b", "k" + i, value);
             if (put.status() != 0) {
                 assertThat(put.err()).startsWith("insufficient-storage: ");
                 return i;
@@ -120,7 +122,12 @@ class FullDiskStartTest {
     @Test
     void nodeStartsOnFullDiskWithoutExtractedNativeLibraries() throws IOException {
         int written = fillAndStop(true);
-        for (Path file : List.of(Path.of("lmdb.so"), Path.of("libjffi-1.2.so"), Path.of(""))) {
+        for (Path file :
+                List.of(
+                        Path.of("lmdb.so"),
+                        Path.of("zstd.so"),
+                        Path.of("libjffi-1.2.so"),
+                        Path.of(""))) {
             Files.delete(disk().resolve("data/native").resolve(file));
         }
         fillRemainingSpace(disk().resolve("another-program"));

@@ -11,6 +11,7 @@ import coterie.cli.testkit.ArchivedClasses;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.NodeUnderTest;
+import coterie.cli.testkit.RandomText;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import java.io.ByteArrayInputStream;
@@ -322,7 +323,7 @@ class ExportCompletenessTest {
         Path backup = directory.resolve("n1.zip");
         try (EmbeddedCluster cluster = cluster("one", 1)) {
             for (int i = 0; i < 16; i++) {
-                cluster.run(0, "put", "b", "k" + i, "x".repeat(500_000)).assertSuccess();
+                cluster.run(0, "put", "b", "k" + i, RandomText.of(500_000)).assertSuccess();
             }
             Files.write(backup, backUp(cluster, 0));
         }

@@ -2,6 +2,7 @@ package coterie.replication.api;
 
 import coterie.ring.Key;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
 import coterie.storage.version.Value;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +39,18 @@ public record PutRequest(
             Quorum.@Nullable Kind kind,
             long timeoutNanos) {
         this(key, new KeyWrite.Store(value), context, null, n, w, kind, timeoutNanos, null);
+    }
+
+    /** Compresses the value if that is worthwhile. Requires cluster version 0.4. */
+    public PutRequest compressed() {
+        if (action instanceof KeyWrite.Store(Value value)
+                && value.compressed() instanceof Content content
+                && content.isCompressed()) {
+            KeyWrite store = new KeyWrite.Store(content);
+            return new PutRequest(
+                    key, store, context, latestWriteMillis, n, w, kind, timeoutNanos, trace);
+        }
+        return this;
     }
 
     public PutRequest withTimeout(long nanos) {

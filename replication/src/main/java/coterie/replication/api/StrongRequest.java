@@ -9,6 +9,7 @@ import coterie.replication.strong.register.RegisterState;
 import coterie.replication.strong.register.Version;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
+import coterie.storage.version.Content;
 import coterie.storage.version.Value;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -112,6 +113,30 @@ public record StrongRequest(
     /** Whether the request leaves the key's value and intent unchanged. */
     public boolean isRead() {
         return action instanceof Read || action instanceof Inspect;
+    }
+
+    /** Compresses the new value if that is worthwhile. Requires cluster version 0.4. */
+    public StrongRequest compressed() {
+        if (action instanceof Change change
+                && change.value().compressed() instanceof Content content
+                && content.isCompressed()) {
+            return withAction(
+                    new Change(
+                            change.condition(),
+                            content,
+                            change.requestId(),
+                            change.expiryAsSent()));
+        }
+        if (action instanceof PlaceIntent(Intent intent, Condition condition, boolean mayWait)
+                && intent.newValue() instanceof Content content) {
+            Intent compressed = new Intent(intent.id(), intent.attempt(), content.compressed());
+            return withAction(new PlaceIntent(compressed, condition, mayWait));
+        }
+        return this;
+    }
+
+    private StrongRequest withAction(Action newAction) {
+        return new StrongRequest(key, newAction, fencingToken, timeoutNanos, trace);
     }
 
     public StrongRequest withTimeout(long nanos) {

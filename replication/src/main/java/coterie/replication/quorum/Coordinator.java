@@ -262,10 +262,11 @@ public final class Coordinator {
      * Coordinates the write if this node is a replica in an active ring, and otherwise forwards it.
      */
     public void put(PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
+        PutRequest put = shard.rings().allowsCompression() ? request.compressed() : request;
         if (isReplica(request.key(), quorum.n())) {
-            write(request, Target.primary(shard.self()), quorum, true, listener);
+            write(put, Target.primary(shard.self()), quorum, true, listener);
         } else {
-            forward(request, quorum, listener);
+            forward(put, quorum, listener);
         }
     }
 

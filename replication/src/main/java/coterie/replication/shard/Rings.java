@@ -2,6 +2,7 @@ package coterie.replication.shard;
 
 import coterie.replication.api.BucketProperties;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
@@ -38,6 +39,11 @@ public final class Rings {
 
     public ClusterMetadata metadata() {
         return metadata;
+    }
+
+    /** Whether every member can read compressed values. */
+    public boolean allowsCompression() {
+        return metadata.supports(ClusterVersion.V0_4);
     }
 
     public Topology topology() {

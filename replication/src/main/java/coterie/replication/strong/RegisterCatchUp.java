@@ -167,7 +167,7 @@ final class RegisterCatchUp {
                 registers.stream()
                         .mapToLong(entry ->
                                 (long) StoredRegister.OVERHEAD_BYTES
-                                        + entry.copy().state().valueBytes())
+                                        + entry.copy().state().storedBytes())
                         .sum();
         // A complete replica may use the disk reserve: it has nearly all the data already, and the
         // ring change may be what frees its full disk.

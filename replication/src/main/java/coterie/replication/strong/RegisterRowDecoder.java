@@ -1,5 +1,6 @@
 package coterie.replication.strong;
 
+import coterie.replication.strong.register.Acceptor;
 import coterie.replication.strong.register.PartitionState;
 import coterie.replication.strong.register.Register;
 import coterie.storage.RegisterRow;
@@ -26,9 +27,10 @@ public final class RegisterRowDecoder {
      */
     public static @Nullable Register register(byte[] content, PartitionState partition) {
         StoredRegister stored = StoredRegister.decode(new RegisterRow.Present(content));
-        return stored != null
-                        && stored.isCurrentIn(partition)
-                        && partition.role() != PartitionState.ReplicaRole.NONE
+        if (stored == null) {
+            return Acceptor.forCorruptRegister(partition, true).register();
+        }
+        return stored.isCurrentIn(partition) && partition.role() != PartitionState.ReplicaRole.NONE
                 ? stored.register()
                 : null;
     }

@@ -44,11 +44,22 @@ record StoredAcceptors(long epoch, boolean isRingSettled, long wallMillis) {
     }
 
     Acceptor load(PartitionState partition, RegisterRow keyRow) {
-        if (keyRow instanceof RegisterRow.Corrupt) {
+        StoredRegister stored = StoredRegister.decode(keyRow);
+        if (stored == null && !(keyRow instanceof RegisterRow.Missing)) {
             return Acceptor.forCorruptRegister(partition, isRingSettled);
         }
-        StoredRegister stored = StoredRegister.decode(keyRow);
         return new Acceptor(partition, stored == null ? null : stored.register(), isRingSettled);
+    }
+
+    /**
+     * Whether the row from which the acceptor was just loaded, or a compressed value in it, is
+     * corrupt.
+     */
+    static boolean isCorrupt(RegisterRow keyRow, Acceptor acceptor) {
+        Register register = acceptor.register();
+        return register != null
+                && register.voteIntegrity() == Register.VoteIntegrity.CORRUPT
+                && StoredRegister.decode(keyRow) == null;
     }
 
     /**
@@ -64,7 +75,7 @@ record StoredAcceptors(long epoch, boolean isRingSettled, long wallMillis) {
         Acceptor acceptor = load(partition, keyRow);
         // A corrupt row is always rewritten, which fixes its promise. Otherwise it would count as
         // having promised the partition's highest ballot, which keeps rising.
-        Register before = keyRow instanceof RegisterRow.Corrupt ? null : acceptor.register();
+        Register before = isCorrupt(keyRow, acceptor) ? null : acceptor.register();
         Optional<A> result = step.apply(acceptor);
         Register after = acceptor.register();
         if (!acceptor.partition().equals(partition)) {

@@ -14,6 +14,7 @@ import coterie.storage.Stamp;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
+import coterie.storage.version.CompressedBlock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +49,8 @@ record StoredRegister(long storedMillis, Register register) {
         try {
             Input in = new Input(content);
             return new StoredRegister(in.u64(), RegisterCodec.decodeRegister(in));
+        } catch (CompressedBlock.CorruptException _) {
+            return null;
         } catch (MalformedException e) {
             throw undecodable(e);
         }
@@ -129,7 +132,7 @@ record StoredRegister(long storedMillis, Register register) {
     }
 
     byte[] encode() {
-        Output out = new Output(OVERHEAD_BYTES + register.state().valueBytes());
+        Output out = new Output(OVERHEAD_BYTES + register.state().storedBytes());
         out.u64(storedMillis);
         RegisterCodec.encode(out, register);
         return out.toBytes();

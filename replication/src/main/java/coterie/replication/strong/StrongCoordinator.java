@@ -66,7 +66,7 @@ final class StrongCoordinator {
                 read(request, readAttempts, (_, _) -> {}, listener);
             }
         } else {
-            propose(request, listener);
+            propose(shard.rings().allowsCompression() ? request.compressed() : request, listener);
         }
     }
 

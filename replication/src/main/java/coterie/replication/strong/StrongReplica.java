@@ -154,16 +154,15 @@ final class StrongReplica {
                             StoredAcceptors acceptors = StoredAcceptors.forCurrentEpoch(shard);
                             PartitionState partition =
                                     isVolatile ? acceptors.partitionState(partitionRow) : null;
-                            if (partition != null
-                                    && VolatilePromises.canPromiseInMemory(ballot, partition)
-                                    && !(keyRow instanceof RegisterRow.Corrupt)) {
-                                listener.accept(
-                                        toPeerReply(
-                                                request,
-                                                Optional.of(
-                                                        acceptors
-                                                                .load(partition, keyRow)
-                                                                .handle(request.request()))));
+                            Acceptor acceptor =
+                                    partition != null
+                                                    && VolatilePromises.canPromiseInMemory(
+                                                            ballot, partition)
+                                            ? acceptors.load(partition, keyRow)
+                                            : null;
+                            if (acceptor != null && !StoredAcceptors.isCorrupt(keyRow, acceptor)) {
+                                AcceptorReply reply = acceptor.handle(request.request());
+                                listener.accept(toPeerReply(request, Optional.of(reply)));
                             } else {
                                 storePromise(request, keyRow, listener);
                             }

@@ -27,11 +27,12 @@ final class NamedValues {
     static String nameOf(Value value) {
         return switch (value) {
             case Content content -> {
+                byte[] bytes = content.bytes();
                 int length = 0;
-                while (length < content.bytes().length && content.bytes()[length] != PADDING) {
+                while (length < bytes.length && bytes[length] != PADDING) {
                     length++;
                 }
-                yield new String(content.bytes(), 0, length, StandardCharsets.UTF_8);
+                yield new String(bytes, 0, length, StandardCharsets.UTF_8);
             }
             case Tombstone _ -> "deletion";
         };

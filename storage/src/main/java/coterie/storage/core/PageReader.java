@@ -211,9 +211,12 @@ final class PageReader {
                 scan.maxRecords(),
                 scan.maxBytes(),
                 (row, value) -> {
-                    long bytes = (long) row.length + value.remaining();
                     Key key = ReadView.keyOf(row);
-                    return new Decoded<>(new Scan.Entry(key, view.decode(row, value)), key, bytes);
+                    RecordLookup record = view.decode(row, value);
+                    // Receivers account for values at their uncompressed size.
+                    long bytes =
+                            row.length + Math.max(value.remaining(), record.siblings().sizeBytes());
+                    return new Decoded<>(new Scan.Entry(key, record), key, bytes);
                 });
     }
 

@@ -1,5 +1,7 @@
 package coterie.storage.lmdb;
 
+import com.github.luben.zstd.util.Native;
+import com.github.luben.zstd.util.ZstdVersion;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,20 +14,22 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Meta;
 import org.lmdbjava.TargetName;
 
 /**
- * Extracts the native libraries of LMDB and its Java binding from their jars, and loads them.
+ * Extracts the native libraries of LMDB, its Java binding and Zstandard from their jars, and loads
+ * them.
  *
  * <p>The files are written to the data directory, which is always writable, and are kept because
  * the disk may be full at the next start. Temporary directories are read-only in many containers,
  * and forbid execution on hardened machines. They are tried only if the data directory also forbids
  * execution or is full, and no files are left in them.
  */
-final class NativeCode {
+public final class NativeCode {
 
     static final String DIRECTORY_NAME = "native";
 
@@ -34,6 +38,11 @@ final class NativeCode {
     /** Whether the operator has configured an LMDB library, such as the system's. */
     private static final boolean HAS_CUSTOM_LMDB_LIBRARY =
             System.getProperty(TargetName.LMDB_NATIVE_LIB_PROP) != null;
+
+    private static final String ZSTD_FILE_NAME = "zstd.so";
+    private static final String ZSTD_PATH_PROPERTY = "ZstdNativePath";
+    private static final boolean HAS_CUSTOM_ZSTD_LIBRARY =
+            System.getProperty(ZSTD_PATH_PROPERTY) != null;
 
     private static boolean loaded;
 
@@ -67,6 +76,24 @@ final class NativeCode {
     }
 
     /**
+     * Loads Zstandard for a command that has no data directory. The library deletes its extracted
+     * file at once.
+     *
+     * @param fallbackDirectory is used if the temporary directory cannot run native code
+     */
+    public static void loadZstd(Path fallbackDirectory) throws IOException {
+        try {
+            Native.load();
+        } catch (LinkageError tempFailure) {
+            try {
+                Native.load(fallbackDirectory.toFile());
+            } catch (LinkageError e) {
+                throw noUsableDirectoryError(fallbackDirectory.toString(), e, tempFailure);
+            }
+        }
+    }
+
+    /**
      * Frees space on a full disk by deleting shard 0's reserve file, and returns whether it
      * existed. A directory from an older release has no libraries yet, and needs that space. The
      * shard recreates its reserve later.
@@ -83,12 +110,12 @@ final class NativeCode {
         try {
             directory = Files.createTempDirectory("coterie-native-");
         } catch (IOException e) {
-            throw noUsableDirectoryError(failure, e);
+            throw noUsableDirectoryError("it", failure, e);
         }
         try {
             IOException tempFailure = tryExtractLibraries(directory);
             if (tempFailure != null) {
-                throw noUsableDirectoryError(failure, tempFailure);
+                throw noUsableDirectoryError("it", failure, tempFailure);
             }
             loadFrom(directory);
         } finally {
@@ -97,14 +124,16 @@ final class NativeCode {
     }
 
     private static IOException noUsableDirectoryError(
-            IOException dataDirectoryFailure, IOException tempFailure) {
+            String directory, Throwable failure, Throwable tempFailure) {
         IOException error =
                 new IOException(
-                        "neither it nor "
+                        "neither "
+                                + directory
+                                + " nor "
                                 + System.getProperty("java.io.tmpdir")
-                                + " can run LMDB's native code (noexec, read-only or full); choose"
+                                + " can run native code (noexec, read-only or full); choose"
                                 + " another directory with COTERIE_JAVA_OPTS=-Djava.io.tmpdir=DIR",
-                        dataDirectoryFailure);
+                        failure);
         error.addSuppressed(tempFailure);
         return error;
     }
@@ -113,10 +142,13 @@ final class NativeCode {
         Path lmdb = directory.resolve(LMDB_FILE_NAME).toAbsolutePath();
         System.getProperties().putIfAbsent(TargetName.LMDB_NATIVE_LIB_PROP, lmdb.toString());
         System.getProperties().putIfAbsent("jffi.boot.library.path", directory.toString());
+        Path zstd = directory.resolve(ZSTD_FILE_NAME).toAbsolutePath();
+        System.getProperties().putIfAbsent(ZSTD_PATH_PROPERTY, zstd.toString());
         try {
+            Native.load();
             Meta.version();
         } catch (LinkageError e) {
-            throw new IOException("LMDB's native code cannot be loaded from " + directory, e);
+            throw new IOException("native code cannot be loaded from " + directory, e);
         }
     }
 
@@ -132,6 +164,9 @@ final class NativeCode {
             files.add(extract(jffi, directory.resolve(jffi.substring(jffi.lastIndexOf('/') + 1))));
             if (!HAS_CUSTOM_LMDB_LIBRARY) {
                 files.add(extract(lmdbResourceName(), directory.resolve(LMDB_FILE_NAME)));
+            }
+            if (!HAS_CUSTOM_ZSTD_LIBRARY) {
+                files.add(extract(zstdResourceName(), directory.resolve(ZSTD_FILE_NAME)));
             }
             for (Path file : files) {
                 // On a noexec mount, no file is reported as executable.
@@ -163,6 +198,15 @@ final class NativeCode {
             Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
         }
         return file;
+    }
+
+    private static String zstdResourceName() {
+        String osName = System.getProperty("os.name").toLowerCase(Locale.ROOT);
+        return String.join(
+                "/",
+                osName.startsWith("mac") ? "darwin" : osName,
+                System.getProperty("os.arch"),
+                System.mapLibraryName("zstd-jni-" + ZstdVersion.VERSION));
     }
 
     /** The resource name of this platform's jffi library, through which lmdbjava calls LMDB. */

@@ -3,7 +3,10 @@ package coterie.storage.version;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
 import coterie.storage.binary.MalformedException;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +29,8 @@ public final class CompressedBlock {
     /** The slowest input of this size occupies an event loop for about 20 ms. */
     static final int MAX_VALUE_BYTES = 1 << 20;
 
+    private static final VarHandle INTS =
+            MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
     private static final int LEVEL = 1;
     private static final int LENGTH_OFFSET = 4;
     private static final int VALUE_CHECKSUM_OFFSET = 8;
@@ -94,7 +99,7 @@ public final class CompressedBlock {
     /** Checks a block that was read from a disk or a peer. */
     public static void verify(byte[] block) throws CorruptException {
         if (block.length <= HEADER_BYTES
-                || ByteBuffer.wrap(block).getInt() != checksum(block, LENGTH_OFFSET)
+                || (int) INTS.get(block, 0) != checksum(block, LENGTH_OFFSET)
                 || valueBytes(block) < block.length
                 || valueBytes(block) > MAX_VALUE_BYTES) {
             throw new CorruptException();
@@ -122,11 +127,11 @@ public final class CompressedBlock {
     }
 
     static int valueBytes(byte[] block) {
-        return ByteBuffer.wrap(block).getInt(LENGTH_OFFSET);
+        return (int) INTS.get(block, LENGTH_OFFSET);
     }
 
     static int valueChecksum(byte[] block) {
-        return ByteBuffer.wrap(block).getInt(VALUE_CHECKSUM_OFFSET);
+        return (int) INTS.get(block, VALUE_CHECKSUM_OFFSET);
     }
 
     static int checksum(byte[] bytes, int from) {

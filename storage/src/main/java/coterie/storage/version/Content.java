@@ -43,7 +43,12 @@ public record Content(String contentType, byte[] stored, boolean isCompressed, l
         return isCompressed ? CompressedBlock.decompress(stored) : stored;
     }
 
-    /** An equal value that is compressed, or this one if that is not worthwhile. */
+    @Override
+    public int storedBytes() {
+        return stored.length;
+    }
+
+    @Override
     public Content compressed() {
         byte[] block = isCompressed || isMapEntry() ? null : CompressedBlock.compress(stored);
         return block == null ? this : new Content(contentType, block, true, expiresAtMillis);

@@ -16,6 +16,16 @@ public sealed interface Value permits Content, Tombstone {
      */
     int sizeBytes();
 
+    /** The size on disk and in messages, which is smaller if the value is compressed. */
+    default int storedBytes() {
+        return sizeBytes();
+    }
+
+    /** An equal value that is compressed, or this one if that is not worthwhile. */
+    default Value compressed() {
+        return this;
+    }
+
     /** When the value expires, in milliseconds since 1970, or {@link #NEVER}. */
     long expiresAtMillis();
 

@@ -38,7 +38,7 @@ class CompressedBlockTest {
     private static Siblings siblings(Content... values) {
         List<Sibling> siblings = new ArrayList<>();
         for (Content value : values) {
-            siblings.add(new Sibling(new Dot(new Actor(1, 1), siblings.size() + 1L), 0, value));
+            siblings.add(new Sibling(new Dot(new Actor(1, 1), siblings.size() + 1L), 7, value));
         }
         return Siblings.of(
                 CausalContext.of(List.of(siblings.getLast().dot()), List.of()), siblings);

@@ -151,6 +151,13 @@ public record RegisterState(
                 + (newValue == null ? 0 : newValue.sizeBytes());
     }
 
+    /** Like {@link #valueBytes}, but after compression. */
+    public int storedBytes() {
+        Value newValue = intent == null ? null : intent.newValue();
+        return (content == null ? 0 : content.storedBytes())
+                + (newValue == null ? 0 : newValue.storedBytes());
+    }
+
     /**
      * Returns a copy with placeholders for the values, which is enough to evaluate a write or to
      * confirm a read.

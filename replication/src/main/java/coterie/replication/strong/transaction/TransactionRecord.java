@@ -76,10 +76,11 @@ public record TransactionRecord(long digest, Version attempt, Status status, Lis
                 out.text(part.expiryAsSent());
             }
             if (newValue != null) {
+                // Neither the expiry time nor compression may change the digest.
                 VersionCodec.encode(
                         out,
                         newValue instanceof Content content
-                                ? content.expiringAt(Value.NEVER)
+                                ? new Content(content.contentType(), content.bytes())
                                 : newValue);
             }
         }
