@@ -3,6 +3,8 @@ package coterie.simulator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.shard.Event;
+import coterie.storage.version.Content;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -68,7 +70,9 @@ class StalledCoordinatorDiskTest {
             }
         }
 
-        cluster.put(0, NamedValues.create("b", 100_000), null, 1);
+        byte[] incompressible = new byte[100_000];
+        new SplittableRandom(1).nextBytes(incompressible);
+        cluster.put(0, new Content("a/b", incompressible), null, 1);
 
         assertThat(cluster.eventCount(Event.WRITE_FORWARDED)).isOne();
         assertThat(cluster.storedSiblings(0).values()).hasSize(2);
