@@ -30,6 +30,16 @@ public final class Flusher {
      */
     static final int PACED_CHUNK_ROWS = 128;
 
+    /**
+     * LMDB copies each page that a transaction changes, and its file never shrinks. A large flush
+     * changes most pages of a table, so as one transaction it would double the file. It is split
+     * into this many chunks, which reuse each other's freed pages.
+     */
+    private static final int MIN_CHUNKS_OF_LARGE_FLUSH = 32;
+
+    /** A chunk of this many rows frees too few pages to be worth the syncs of splitting it. */
+    static final int UNSPLIT_CHUNK_ROWS = 4_096;
+
     public static final int PAGE_BYTES = 4 << 10;
 
     /**
@@ -117,7 +127,7 @@ public final class Flusher {
         }
 
         /**
-         * Stores the next chunk, extended to reach the fraction {@code minProgress} of all rows.
+         * Stores the next chunk, extended towards the fraction {@code minProgress} of all rows.
          * Runs concurrently with the writer.
          */
         void storeNextChunk(double minProgress) throws IOException {
@@ -157,9 +167,9 @@ public final class Flusher {
             if (hasFailed) {
                 return rows.chunkEnd(storedRows, (long) chunkRows * PAGE_BYTES);
             }
-            return Math.min(
-                    rows.size(),
-                    Math.max(storedRows + chunkRows, (int) (minProgress * rows.size())));
+            long dueRows = (long) (minProgress * rows.size()) - storedRows;
+            int maxRows = Math.max(UNSPLIT_CHUNK_ROWS, rows.size() / MIN_CHUNKS_OF_LARGE_FLUSH);
+            return Math.min(rows.size(), storedRows + Math.clamp(dueRows, chunkRows, maxRows));
         }
     }
 

@@ -95,6 +95,19 @@ class FlushPacingTest {
     }
 
     @Test
+    void awaitedFlushIsSplitSoThatItReusesItsFreedPages() {
+        write("a", KEYS, 1);
+        write("b", KEYS, 1);
+        shard.disk()
+                .setMaxTransactionBytes(3L * Flusher.UNSPLIT_CHUNK_ROWS * Flusher.PAGE_BYTES / 2);
+
+        shard.shutDown();
+
+        assertThat(shard.disk().table(ShardTable.RECORDS)).hasSize(3 * KEYS);
+        assertThat(shard.disk().oversizedTransactions()).isZero();
+    }
+
+    @Test
     void explicitFlushIsNotPaced() {
         try (Engine.Flush flush = ((Engine) shard.engine()).flush()) {
             assertThat(relativeTimeToFlush(KEYS)).isLessThan(.002);
