@@ -18,7 +18,7 @@ public sealed interface RangeScan<P> extends TableScan<P> {
     /** The maximum number of keys outside runs. */
     int maxRows();
 
-    /** The size of the stored rows at which the page ends. */
+    /** The uncompressed size of the rows at which the page ends. */
     long maxBytes();
 
     /** The length at which a run of deleted keys ends, or {@link DeletedRun#DISABLED}. */

@@ -16,4 +16,9 @@ public interface RegisterTombstones {
      * null if it must not be part of a {@link DeletedRun}.
      */
     @Nullable Stamp stampIfDeleted(long generation, RegisterRow.Present row);
+
+    /** Returns what a row that is not a tombstone counts towards the size of its page. */
+    default long uncompressedBytes(RegisterRow row) {
+        return row.sizeBytes();
+    }
 }

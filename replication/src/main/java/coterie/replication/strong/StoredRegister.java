@@ -14,6 +14,7 @@ import coterie.storage.Stamp;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
+import coterie.storage.codec.VersionCodec;
 import coterie.storage.version.CompressedBlock;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +63,18 @@ record StoredRegister(long storedMillis, Register register) {
             Input in = new Input(row.content());
             in.skip(Long.BYTES);
             return RegisterCodec.registerHasValue(in) ? null : decode(row);
+        } catch (MalformedException e) {
+            throw undecodable(e);
+        }
+    }
+
+    /** Returns the size that the row would have if its value were not compressed. */
+    static long uncompressedBytes(RegisterRow.Present row) {
+        try {
+            Input in = new Input(row.content());
+            in.skip(Long.BYTES);
+            return row.sizeBytes()
+                    + (RegisterCodec.skipToValue(in) ? VersionCodec.savedBytes(in) : 0);
         } catch (MalformedException e) {
             throw undecodable(e);
         }

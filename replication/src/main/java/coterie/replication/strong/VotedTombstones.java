@@ -41,4 +41,11 @@ enum VotedTombstones implements RegisterTombstones {
         }
         return register.voted() ? StoredRegister.stampOf(register.ballot()) : null;
     }
+
+    @Override
+    public long uncompressedBytes(RegisterRow row) {
+        return row instanceof RegisterRow.Present present
+                ? StoredRegister.uncompressedBytes(present)
+                : 0;
+    }
 }

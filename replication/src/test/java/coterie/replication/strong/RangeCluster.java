@@ -129,7 +129,7 @@ final class RangeCluster {
     static RegisterState state(int version, @Nullable String value) {
         return new RegisterState(
                 new Version(1, version),
-                value == null ? null : content(value),
+                value == null ? null : content(value).compressed(),
                 null,
                 new RecentWrites(List.of(), Ballot.NONE));
     }
@@ -171,7 +171,9 @@ final class RangeCluster {
                             new Sibling(
                                     new Dot(new Actor(1, 1), i),
                                     i,
-                                    value == null ? Tombstone.TOMBSTONE : content(value)));
+                                    value == null
+                                            ? Tombstone.TOMBSTONE
+                                            : content(value).compressed()));
         }
         for (String node : replicas) {
             if (isStrong) {

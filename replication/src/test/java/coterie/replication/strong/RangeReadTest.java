@@ -11,6 +11,7 @@ import coterie.replication.api.TransactionRequest;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.strong.register.AcceptorRequest;
 import coterie.replication.strong.register.Condition;
+import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.PeerRequest.ReadRange;
 import coterie.replication.transport.message.RegisterRequest;
@@ -18,6 +19,7 @@ import coterie.storage.KeyRange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -315,6 +317,16 @@ class RangeReadTest {
                                 .entries())
                 .hasSize(16);
         assertThat(cluster.readValues(cluster.primaryA, 100)).hasSize(17);
+        assertThat(
+                        Stream.of(cluster.primaryB, cluster.primaryC)
+                                .flatMap(node ->
+                                        cluster
+                                                .nodes
+                                                .sentBy(node, PeerReply.RangePage.class)
+                                                .stream()))
+                .as("pages count the uncompressed size")
+                .isNotEmpty()
+                .allMatch(page -> page.rows().size() <= 2);
     }
 
     @Test

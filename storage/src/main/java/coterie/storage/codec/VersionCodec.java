@@ -188,6 +188,19 @@ public final class VersionCodec {
         };
     }
 
+    /** Reads the start of a value, and returns how many bytes its compression saves. */
+    public static long savedBytes(Input in) throws MalformedException {
+        int kind = in.u8();
+        if (kind != COMPRESSED && kind != EXPIRING_COMPRESSED) {
+            return 0;
+        }
+        in.skip(kind == COMPRESSED ? 0 : Long.BYTES);
+        in.skip(in.count(1));
+        long blockBytes = in.count(1);
+        in.skip(CompressedBlock.LENGTH_OFFSET);
+        return Math.max(0, in.u32() - blockBytes);
+    }
+
     private static Content decodeCompressed(Input in, long expiresAtMillis)
             throws MalformedException {
         Content content = new Content(in.text(), in.bytes(in.count(1)), true, expiresAtMillis);

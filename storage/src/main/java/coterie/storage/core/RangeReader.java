@@ -94,11 +94,14 @@ record RangeReader(Tables tables, WriteBuffers buffers) {
         Decoder<RecordLookup> decoder =
                 at -> {
                     ByteBuffer stored = at.valueIn(ShardTable.RECORDS);
-                    long bytes = at.recordKey().length + (stored == null ? 0L : stored.remaining());
                     RecordLookup record =
                             stored == null
                                     ? RecordLookup.Missing.MISSING
                                     : at.view().decode(at.recordKey(), stored);
+                    long storedBytes = stored == null ? 0 : stored.remaining();
+                    long bytes =
+                            at.recordKey().length
+                                    + Math.max(storedBytes, record.siblings().sizeBytes());
                     VersionDigest tombstone =
                             scan.hasRuns() ? digestIfDeleted(at.key(), record) : null;
                     return new Decoded<>(record, tombstone, tombstone == null ? bytes : 0);
@@ -155,7 +158,11 @@ record RangeReader(Tables tables, WriteBuffers buffers) {
                                     ? scan.tombstones().stampIfDeleted(generation, present)
                                     : null;
                     return stamp == null
-                            ? new Decoded<>(row, null, at.recordKey().length + row.sizeBytes())
+                            ? new Decoded<>(
+                                    row,
+                                    null,
+                                    at.recordKey().length
+                                            + scan.tombstones().uncompressedBytes(row))
                             : new Decoded<>(null, stamp.digest(at.key()), 0);
                 };
         return new RegisterListing.Result(partitionRow, read(scan, table, generation, decoder));

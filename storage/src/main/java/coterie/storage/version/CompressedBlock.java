@@ -32,7 +32,7 @@ public final class CompressedBlock {
     private static final VarHandle INTS =
             MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
     private static final int LEVEL = 1;
-    private static final int LENGTH_OFFSET = 4;
+    public static final int LENGTH_OFFSET = 4;
     private static final int VALUE_CHECKSUM_OFFSET = 8;
     private static final int HEADER_BYTES = 12;
     private static final int SAMPLE_BYTES = 128;

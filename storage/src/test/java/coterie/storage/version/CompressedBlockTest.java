@@ -62,6 +62,8 @@ class CompressedBlockTest {
             assertThat(decoded).isEqualTo(plain.expiringAt(expiry)).hasSameHashCodeAs(plain);
             assertThat(decoded).isNotEqualTo(json(length).expiringAt(expiry).compressed());
             assertThat(decoded.sizeBytes()).isEqualTo(length);
+            assertThat(VersionCodec.savedBytes(new Input(encoded)))
+                    .isEqualTo(length - decoded.storedBytes());
             assertThat(decoded.bytes()).isEqualTo(plain.bytes());
             assertThat(decoded.compressed()).isSameAs(decoded);
         }

@@ -238,6 +238,11 @@ public final class RegisterCodec {
 
     /** Whether an encoded register has a value. It reads only the fields before the value. */
     public static boolean registerHasValue(Input in) throws MalformedException {
+        return !skipToValue(in) || in.u8() != VersionCodec.TOMBSTONE;
+    }
+
+    /** Skips the fields of a register before its value. Returns false if the value is omitted. */
+    public static boolean skipToValue(Input in) throws MalformedException {
         in.skip(1);
         long _ = in.varint();
         Ballot _ = decodeBallot(in);
@@ -246,7 +251,7 @@ public final class RegisterCodec {
         if ((flags & HAS_VERSION) != 0) {
             Version _ = decodeVersion(in);
         }
-        return (flags & VALUE_OMITTED) != 0 || in.u8() != VersionCodec.TOMBSTONE;
+        return (flags & VALUE_OMITTED) == 0;
     }
 
     public static void encode(Output out, PartitionState partition) {

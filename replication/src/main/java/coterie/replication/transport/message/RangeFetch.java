@@ -13,7 +13,7 @@ import coterie.storage.binary.Output;
  * including deleted ones.
  *
  * @param withValues whether to send values as well as stamps
- * @param maxBytes the size of the stored rows at which the page ends
+ * @param maxBytes the uncompressed size of the rows at which the page ends
  * @param n the read's N
  * @param r the read's R; the receiver uses N and R to decide whether its reply counts towards the
  *     quorum
