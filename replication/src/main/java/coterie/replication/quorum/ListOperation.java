@@ -46,6 +46,11 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
     /** The minimum number of keys to request from a partition at a time. */
     private static final int MIN_PAGE_KEYS = 8;
 
+    /** The merge pauses after this many keys, so that the shard can serve other requests. */
+    static final int MAX_MERGED_PER_TASK = 2_048;
+
+    private static final long MERGE_PAUSE_NANOS = 1_000;
+
     /** How often to check whether a replica with an outstanding request has stopped responding. */
     private static final long POLL_INTERVAL_NANOS = 100_000_000;
 
@@ -343,7 +348,11 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
      * decides.
      */
     private void mergeStreams() {
-        while (streamsAwaitingPage == 0 && !hasEnded()) {
+        for (int merged = 0; streamsAwaitingPage == 0 && !hasEnded(); merged++) {
+            if (merged == MAX_MERGED_PER_TASK) {
+                schedule(MERGE_PAUSE_NANOS, this::mergeStreams);
+                return;
+            }
             ReplicaKeyStream smallest = mergeQueue.peek();
             if (smallest == null) {
                 finish(new ListOutcome.Listed(List.copyOf(listedKeys), null));
@@ -402,6 +411,11 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
     @Override
     protected void onDeadline() {
         shard().recordEvent(Event.REQUEST_TIMED_OUT);
+        if (streamsAwaitingPage == 0) {
+            // The deadline fell into a pause of the merge.
+            finish(Failure.Overloaded.OVERLOADED);
+            return;
+        }
         ReplicaKeyStream timedOut =
                 streams.stream().filter(ReplicaKeyStream::isAwaitingPage).findFirst().orElseThrow();
         for (ReplicaKeyStream stream : streams) {

@@ -142,6 +142,18 @@ class ListingTest {
     }
 
     @Test
+    void aListingContinuesAfterAPauseOfItsMerge() {
+        List<Key> keys =
+                IntStream.rangeClosed(0, ListOperation.MAX_MERGED_PER_TASK)
+                        .mapToObj(i -> ShardFixture.key(1_000 + i))
+                        .toList();
+        keys.forEach(key ->
+                cluster.store("n1", key, ShardFixture.siblingsWithCounter(1), REPLICA_COUNT));
+
+        assertThat(listKeys("n1", null)).isEqualTo(keys);
+    }
+
+    @Test
     void replicaThatLostItsDiskDoesNotCountTowardsAListingQuorum() {
         store("n1", "n2");
         cluster.crash("n1");
