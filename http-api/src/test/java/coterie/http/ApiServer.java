@@ -111,7 +111,7 @@ public final class ApiServer implements AutoCloseable {
                 Duration.ofMinutes(2));
     }
 
-    private ApiServer(int members, StrongKeys strong, ClientLimits limits, AccessPolicy access) {
+    public ApiServer(int members, StrongKeys strong, ClientLimits limits, AccessPolicy access) {
         this.store = new FakeStore(members);
         gate.open();
         this.dependencies =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
+import coterie.http.edge.AccessPolicy;
 import coterie.replication.api.FeedCursor;
 import coterie.replication.api.FeedOutcome;
 import coterie.replication.api.SnapshotOutcome;
@@ -14,6 +15,7 @@ import coterie.replication.membership.metadata.Command;
 import coterie.replication.strong.register.Version;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
+import coterie.security.Secrets;
 import coterie.storage.version.Content;
 import java.util.HashSet;
 import java.util.List;
@@ -36,7 +38,14 @@ class LargeRequestTest {
             new StrongOutcome.Found(new Version(1, 1), new Content("a/b", new byte[BYTES]));
     private final FeedOutcome.Event event = new FeedOutcome.Event(KEY, null, found);
     private final FakeStrongKeys strong = new FakeStrongKeys();
-    @AutoClose private final ApiServer api = new ApiServer(3, strong);
+
+    @AutoClose
+    private final ApiServer api =
+            new ApiServer(
+                    3,
+                    strong,
+                    ApiServer.limits(10L * BYTES),
+                    new AccessPolicy(Secrets.NONE, false, false));
 
     LargeRequestTest() {
         api.store.commit(new Command.Upgrade(ClusterVersion.V0_4, Epoch.FIRST));
@@ -92,9 +101,10 @@ class LargeRequestTest {
 
     @Test
     void aWorkerParsesALargeBodyAndItsRejectionReachesTheClient() {
-        String entry = "\"bucket\":\"b\",\"key\":\"k\",\"text\":\"" + "x".repeat(BYTES) + "\"}]}";
+        int bytes = 500_000;
+        String entry = "\"bucket\":\"b\",\"key\":\"k\",\"text\":\"" + "x".repeat(bytes) + "\"}]}";
         // Receiving a body copies it several times.
-        long maxBytes = 6L * BYTES;
+        long maxBytes = 6L * bytes;
         assertThat(
                         sendWithin(
                                         maxBytes,
@@ -103,8 +113,8 @@ class LargeRequestTest {
                                                         "/v1/transactions/t",
                                                         "{\"keys\":[{" + entry,
                                                         JSON))
-                                .status())
-                .isEqualTo(413);
+                                .text())
+                .contains("the value of");
         assertThat(
                         sendWithin(
                                         maxBytes,
@@ -115,8 +125,8 @@ class LargeRequestTest {
                                                         "{\"requests\":[{\"op\":\"put\"," + entry,
                                                         JSON))
                                 .text())
-                .contains("value-too-large");
-        assertThat(api.registry.get("coterie.http.held.bytes").gauge().value()).isLessThan(BYTES);
+                .contains("the value of");
+        assertThat(api.registry.get("coterie.http.held.bytes").gauge().value()).isLessThan(bytes);
     }
 
     @Test

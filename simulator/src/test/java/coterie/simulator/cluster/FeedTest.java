@@ -481,6 +481,8 @@ class FeedTest {
     void consumersAndWatchesOfALargeValueShareItsReads() {
         int consumers = 400;
         int valueBytes = 1_000_000;
+        byte[] incompressible = new byte[valueBytes];
+        new SplittableRandom(1).nextBytes(incompressible);
         FeedConsumer consumer = enableFeedAndCreateConsumer(false);
         catchUp(consumer, 100);
         Node node = cluster.node(3);
@@ -509,7 +511,7 @@ class FeedTest {
         ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
         long before = threads.getCurrentThreadAllocatedBytes();
 
-        cluster.put(0, NamedValues.create("v", valueBytes), null, 3);
+        cluster.put(0, new Content("a/b", incompressible), null, 3);
         cluster.advanceMillis(1_000);
 
         assertThat((threads.getCurrentThreadAllocatedBytes() - before) / valueBytes)
