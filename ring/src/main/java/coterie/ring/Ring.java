@@ -150,7 +150,12 @@ public final class Ring {
     }
 
     public Optional<Member> member(NodeId id) {
-        return members.stream().filter(member -> member.id().equals(id)).findAny();
+        for (Member member : members) {
+            if (member.id().equals(id)) {
+                return Optional.of(member);
+            }
+        }
+        return Optional.empty();
     }
 
     /**

@@ -402,8 +402,12 @@ public final class Coordinator {
     }
 
     boolean isReplica(Key key, int n) {
-        return shard.rings().writePreferenceLists(key, n).stream()
-                .anyMatch(preferenceList -> preferenceList.isPrimary(shard.self()));
+        for (PreferenceList list : shard.rings().writePreferenceLists(key, n)) {
+            if (list.isPrimary(shard.self())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /**

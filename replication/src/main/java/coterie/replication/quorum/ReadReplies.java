@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 /** The replicas' replies to one read, and their merge. */
 final class ReadReplies {
     /** Sending a smaller record costs no more than computing its digest on both nodes. */
-    static final int MIN_RECORD_BYTES_FOR_DIGEST = 8 << 10;
+    static final int MIN_RECORD_BYTES_FOR_DIGEST = 512;
 
-    private final Map<Target, CausalContext> contexts = new LinkedHashMap<>();
+    private final Map<Target, CausalContext> contexts = LinkedHashMap.newLinkedHashMap(3);
     private Siblings merged = Siblings.NONE;
     private int replicaCount;
     private @Nullable ReplicatedRecord firstRecord;

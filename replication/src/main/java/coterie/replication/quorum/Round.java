@@ -12,6 +12,7 @@ import coterie.ring.PreferenceList;
 import coterie.ring.Target;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +53,9 @@ final class Round {
      * @param lists the key's preference lists, one for each ring that the request uses
      */
     static Round of(List<PreferenceList> lists, QuorumSpec quorum) {
+        if (lists.size() == 1 && quorum.earlierN().isEmpty()) {
+            return new Round(List.of(ReplicaSet.of(lists.getFirst(), quorum)));
+        }
         List<ReplicaSet> replicaSets = new ArrayList<>(lists.size());
         for (PreferenceList list : lists) {
             replicaSets.add(ReplicaSet.of(list, quorum));
@@ -119,8 +123,8 @@ final class Round {
      */
     QuorumProgress progress() {
         QuorumProgress progress = QuorumProgress.MET;
-        for (ReplicaSet set : replicaSets) {
-            QuorumProgress setProgress = progress(set);
+        for (int i = 0; i < replicaSets.size(); i++) {
+            QuorumProgress setProgress = progress(replicaSets.get(i));
             if (setProgress == QuorumProgress.IMPOSSIBLE) {
                 return setProgress;
             }
@@ -165,8 +169,8 @@ final class Round {
         int pending = 0;
         int timedOut = 0;
         int unverified = 0;
-        for (NodeId primary : set.primaries()) {
-            switch (positionState(primary)) {
+        for (int i = 0; i < set.primaries().size(); i++) {
+            switch (positionState(set.primaries().get(i))) {
                 case OK -> filled++;
                 case PENDING -> pending++;
                 case TIMEOUT -> timedOut++;
@@ -341,7 +345,7 @@ final class Round {
         if (quorum().isSloppy() && counted.size() < quorum().required()) {
             counted.addAll(unverified);
         }
-        return List.copyOf(counted);
+        return Collections.unmodifiableList(counted);
     }
 
     /** Builds the receipt that tells the client which replicas responded. */

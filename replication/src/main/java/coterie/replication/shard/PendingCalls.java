@@ -93,7 +93,7 @@ public final class PendingCalls {
         long now = environment.nanos();
         PeerRequest<R> request = requestFactory.apply(id);
         callsById.put(
-                id,
+                tableKey(id),
                 new PendingCall<>(
                         to,
                         request.replyType(),
@@ -107,9 +107,17 @@ public final class PendingCalls {
         return id;
     }
 
+    /**
+     * All ids of a shard have the same low bits, which would put them into a few buckets of the
+     * hash table.
+     */
+    private static long tableKey(long id) {
+        return Long.rotateRight(id, Message.SHARD_BITS);
+    }
+
     /** Stops waiting for the reply. */
     void abandon(long id) {
-        callsById.remove(id);
+        callsById.remove(tableKey(id));
     }
 
     /**
@@ -119,7 +127,8 @@ public final class PendingCalls {
     public boolean onReply(NodeId from, PeerReply reply) {
         long now = environment.nanos();
         latencies.onReply(from, now);
-        PendingCall<?> call = callsById.get(reply.id());
+        Long key = tableKey(reply.id());
+        PendingCall<?> call = callsById.get(key);
         if (call == null || !call.to().equals(from)) {
             return false;
         }
@@ -127,7 +136,7 @@ public final class PendingCalls {
             call.handler().tracer().recordRemoteSteps(from, trace.steps());
             return true;
         }
-        callsById.remove(reply.id());
+        callsById.remove(key);
         if (call.isRead() && call.replyType().isInstance(reply)) {
             latencies.recordLatency(from, now - call.sentAtNanos());
         }

@@ -2,7 +2,6 @@ package coterie.storage.binary;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
 
 /**
  * A binary reader for what {@link Output} writes, over an array or mapped memory. It checks every
@@ -122,7 +121,7 @@ public final class Input {
     /** Reads a string written by {@link Output#text}. */
     public String text() throws MalformedException {
         int length = count(1);
-        return length == 0 ? "" : new String(bytes(length), StandardCharsets.UTF_8);
+        return length == 0 ? "" : RecentStrings.decode(buffer, advance(length), length);
     }
 
     /** Skips bytes. A negative length, which corrupt input can produce, is rejected. */

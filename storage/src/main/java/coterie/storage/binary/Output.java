@@ -16,21 +16,22 @@ public final class Output {
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
     private static final VarHandle INT =
             MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
-    private static final int MIN_CAPACITY = 64;
+
+    private static final int DEFAULT_CAPACITY = 96;
     private static final int MAX_VARINT_BYTES = 10;
 
     private byte[] array;
     private int size;
 
     public Output() {
-        this(256);
+        this(DEFAULT_CAPACITY);
     }
 
     /**
      * @param capacityBytes the initial capacity
      */
     public Output(int capacityBytes) {
-        array = new byte[Math.max(MIN_CAPACITY, capacityBytes)];
+        array = new byte[capacityBytes];
     }
 
     private void ensureCapacity(int bytes) {
@@ -40,7 +41,7 @@ public final class Output {
                             array,
                             Math.max(
                                     Math.addExact(size, bytes),
-                                    (int) Math.min(2L * array.length, 1 << 30)));
+                                    Math.clamp(2L * array.length, DEFAULT_CAPACITY, 1 << 30)));
         }
     }
 
@@ -97,9 +98,32 @@ public final class Output {
 
     /** Writes a length-prefixed UTF-8 string. */
     public void text(String text) {
-        byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
-        varint(utf8.length);
-        bytes(utf8);
+        if (isAscii(text)) {
+            varint(text.length());
+            ascii(text);
+        } else {
+            byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
+            varint(utf8.length);
+            bytes(utf8);
+        }
+    }
+
+    private static boolean isAscii(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) > Byte.MAX_VALUE) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Writes a string of ASCII characters without a length prefix. */
+    public void ascii(String text) {
+        ensureCapacity(text.length());
+        for (int i = 0; i < text.length(); i++) {
+            array[size + i] = (byte) text.charAt(i);
+        }
+        size += text.length();
     }
 
     /** Overwrites 32 bits that were written before. */

@@ -33,7 +33,8 @@ public final class KeyCodec {
         int length = Short.BYTES + Long.BYTES + key.bucket().length() + 1 + key.bytes().length;
         Output out = new Output(length);
         encodeRecordKey(out, partition, key);
-        return out.toBytes();
+        assert out.size() == out.array().length;
+        return out.array();
     }
 
     public static void encodeRecordKey(Output out, PartitionId partition, Key key) {
@@ -107,7 +108,7 @@ public final class KeyCodec {
     }
 
     private static void encodeBucketAndKey(Output out, String bucket, byte[] key) {
-        out.bytes(bucket.getBytes(StandardCharsets.US_ASCII));
+        out.ascii(bucket);
         out.u8(0);
         out.bytes(key);
     }

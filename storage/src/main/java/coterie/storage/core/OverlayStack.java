@@ -27,7 +27,8 @@ record OverlayStack(List<Overlay> layers) {
 
     /** Returns the key's record, or null if no overlay has it and the caller must read LMDB. */
     @Nullable RecordLookup get(byte[] recordKey) {
-        for (Overlay layer : layers) {
+        for (int i = 0; i < layers.size(); i++) {
+            Overlay layer = layers.get(i);
             RecordLookup lookup = layer.record(recordKey);
             if (lookup != null) {
                 return lookup;
@@ -38,7 +39,8 @@ record OverlayStack(List<Overlay> layers) {
 
     /** Returns the key's row, or null if no overlay has it and the caller must read LMDB. */
     @Nullable Row row(ShardTable table, byte[] key) {
-        for (Overlay layer : layers) {
+        for (int i = 0; i < layers.size(); i++) {
+            Overlay layer = layers.get(i);
             Row row = layer.row(table, key);
             if (row != null) {
                 return row;

@@ -62,6 +62,8 @@ public enum ShardTable {
                     CHANGES,
                     FOLDS);
 
+    private static final List<ShardTable> ALL = List.of(values());
+
     private final int number;
     private final String tableName;
 
@@ -81,11 +83,11 @@ public enum ShardTable {
      * @throws MalformedException if the number is unknown, or its table is never logged
      */
     public static ShardTable fromLogNumber(int number) throws MalformedException {
-        ShardTable[] tables = values();
-        if (number >= tables.length || tables[number] == SHARD || tables[number] == TREES) {
+
+        if (number >= ALL.size() || number == SHARD.number || number == TREES.number) {
             throw new MalformedException("log row refers to unknown table " + number);
         }
-        return tables[number];
+        return ALL.get(number);
     }
 
     /** The table's name in LMDB. */
