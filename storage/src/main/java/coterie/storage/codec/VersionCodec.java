@@ -14,7 +14,7 @@ import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 
@@ -45,41 +45,49 @@ public final class VersionCodec {
         encode(out, context, actorsOf(context));
     }
 
-    private static void encode(Output out, CausalContext context, List<Actor> actors) {
-        out.varint(actors.size());
-        for (int i = 0; i < actors.size(); i++) {
-            out.u64(actors.get(i).incarnation());
-            out.varint(actors.get(i).firstCounter());
+    private static void encode(Output out, CausalContext context, Actor[] actors) {
+        out.varint(actors.length);
+        for (Actor actor : actors) {
+            out.u64(actor.incarnation());
+            out.varint(actor.firstCounter());
         }
         encodeDots(out, context.vector(), actors);
         encodeDots(out, context.singleDots(), actors);
     }
 
-    private static List<Actor> actorsOf(CausalContext context) {
-        List<Actor> actors = new ArrayList<>(context.vector().size());
-        for (Dot latestDot : context.vector()) {
-            actors.add(latestDot.actor());
+    /** The sorted actors of a context. */
+    private static Actor[] actorsOf(CausalContext context) {
+        List<Dot> vector = context.vector();
+        Actor[] actors = new Actor[vector.size() + context.singleDots().size()];
+        for (int i = 0; i < actors.length; i++) {
+            actors[i] =
+                    (i < vector.size()
+                                    ? vector.get(i)
+                                    : context.singleDots().get(i - vector.size()))
+                            .actor();
         }
-        if (!context.singleDots().isEmpty()) {
-            for (Dot dot : context.singleDots()) {
-                if (!actors.contains(dot.actor())) {
-                    actors.add(dot.actor());
-                }
+        if (actors.length == vector.size()) {
+            return actors;
+        }
+        Arrays.sort(actors);
+        int distinct = 1;
+        for (Actor actor : actors) {
+            if (!actor.equals(actors[distinct - 1])) {
+                actors[distinct++] = actor;
             }
-            actors.sort(null);
         }
-        return actors;
+        return Arrays.copyOf(actors, distinct);
     }
 
-    private static void encodeDots(Output out, List<Dot> dots, List<Actor> actors) {
+    private static void encodeDots(Output out, List<Dot> dots, Actor[] actors) {
         out.varint(dots.size());
         for (int i = 0; i < dots.size(); i++) {
             encodeDot(out, dots.get(i), actors);
         }
     }
 
-    private static void encodeDot(Output out, Dot dot, List<Actor> actors) {
-        out.varint(actors.indexOf(dot.actor()));
+    private static void encodeDot(Output out, Dot dot, Actor[] actors) {
+        out.varint(Arrays.binarySearch(actors, dot.actor()));
         out.varint(dot.counter() - dot.actor().firstCounter());
     }
 
@@ -88,22 +96,21 @@ public final class VersionCodec {
         return decodeContext(in, decodeActors(in));
     }
 
-    private static CausalContext decodeContext(Input in, List<Actor> actors)
-            throws MalformedException {
+    private static CausalContext decodeContext(Input in, Actor[] actors) throws MalformedException {
         List<Dot> vector = decodeDots(in, actors);
         List<Dot> individualDots = decodeDots(in, actors);
         CausalContext context = CausalContext.of(vector, individualDots);
         boolean isCanonical =
                 context.vector().equals(vector) && context.singleDots().equals(individualDots);
-        if (!isCanonical || !actorsOf(context).equals(actors)) {
+        if (!isCanonical || !Arrays.equals(actorsOf(context), actors)) {
             throw new MalformedException("a context is not in its canonical form");
         }
         return context;
     }
 
-    private static List<Actor> decodeActors(Input in) throws MalformedException {
+    private static Actor[] decodeActors(Input in) throws MalformedException {
         int count = in.count(MIN_ACTOR_BYTES);
-        List<Actor> actors = new ArrayList<>(count);
+        Actor[] actors = new Actor[count];
         for (int i = 0; i < count; i++) {
             long incarnation = in.u64();
             long firstCounter = in.varint();
@@ -112,34 +119,38 @@ public final class VersionCodec {
                         "an actor's first counter must be positive, but is " + firstCounter);
             }
             Actor actor = new Actor(incarnation, firstCounter);
-            if (i > 0 && actors.getLast().compareTo(actor) >= 0) {
+            if (i > 0 && actors[i - 1].compareTo(actor) >= 0) {
                 throw new MalformedException("the actors are not in order");
             }
-            actors.add(actor);
+            actors[i] = actor;
         }
         return actors;
     }
 
-    private static List<Dot> decodeDots(Input in, List<Actor> actors) throws MalformedException {
+    private static List<Dot> decodeDots(Input in, Actor[] actors) throws MalformedException {
         int count = in.count(MIN_DOT_BYTES);
-        List<Dot> dots = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) {
-            dots.add(decodeDot(in, actors));
+        if (count == 0) {
+            return List.of();
         }
-        return dots;
+        Dot[] dots = new Dot[count];
+        for (int i = 0; i < count; i++) {
+            dots[i] = decodeDot(in, actors);
+        }
+        // An immutable list is not copied again.
+        return List.of(dots);
     }
 
-    private static Dot decodeDot(Input in, List<Actor> actors) throws MalformedException {
+    private static Dot decodeDot(Input in, Actor[] actors) throws MalformedException {
         long index = in.varint();
         long counterOffset = in.varint();
-        if (index < 0 || index >= actors.size()) {
+        if (index < 0 || index >= actors.length) {
             throw new MalformedException(
                     "actor index "
                             + Long.toUnsignedString(index)
                             + " is out of range for table size "
-                            + actors.size());
+                            + actors.length);
         }
-        Actor actor = actors.get((int) index);
+        Actor actor = actors[(int) index];
         if (counterOffset < 0 || counterOffset > Long.MAX_VALUE - actor.firstCounter()) {
             throw new MalformedException("a dot's counter exceeds 63 bits");
         }
@@ -221,10 +232,11 @@ public final class VersionCodec {
 
     /** Writes siblings with their context. */
     public static void encode(Output out, Siblings siblings) {
-        List<Actor> actors = actorsOf(siblings.context());
+        Actor[] actors = actorsOf(siblings.context());
         encode(out, siblings.context(), actors);
         out.varint(siblings.values().size());
-        for (Sibling sibling : siblings.values()) {
+        for (int i = 0; i < siblings.values().size(); i++) {
+            Sibling sibling = siblings.values().get(i);
             encodeDot(out, sibling.dot(), actors);
             out.u64(sibling.writtenAtMillis());
             encode(out, sibling.value());
@@ -233,19 +245,19 @@ public final class VersionCodec {
 
     /** Reads siblings with their context. */
     public static Siblings decodeSiblings(Input in) throws MalformedException {
-        List<Actor> actors = decodeActors(in);
+        Actor[] actors = decodeActors(in);
         CausalContext context = decodeContext(in, actors);
         int count = in.count(MIN_SIBLING_BYTES);
-        List<Sibling> values = new ArrayList<>(count);
+        Sibling[] values = new Sibling[count];
         for (int i = 0; i < count; i++) {
             Dot dot = decodeDot(in, actors);
-            if (i > 0 && values.getLast().dot().compareTo(dot) >= 0) {
+            if (i > 0 && values[i - 1].dot().compareTo(dot) >= 0) {
                 throw new MalformedException("the siblings are not in order");
             }
-            values.add(new Sibling(dot, in.u64(), decodeValue(in)));
+            values[i] = new Sibling(dot, in.u64(), decodeValue(in));
         }
         try {
-            return Siblings.of(context, values);
+            return Siblings.of(context, List.of(values));
         } catch (IllegalArgumentException e) {
             throw new MalformedException(String.valueOf(e.getMessage()));
         }
@@ -265,7 +277,7 @@ public final class VersionCodec {
 
     /** Writes a patch. */
     public static void encode(Output out, MapPatch patch) {
-        List<Actor> actors = actorsOf(patch.baseContext());
+        Actor[] actors = actorsOf(patch.baseContext());
         encode(out, patch.baseContext(), actors);
         encodeDots(out, patch.removed(), actors);
         encode(out, patch.added());
@@ -273,7 +285,7 @@ public final class VersionCodec {
 
     /** Reads a patch. */
     public static MapPatch decodePatch(Input in) throws MalformedException {
-        List<Actor> actors = decodeActors(in);
+        Actor[] actors = decodeActors(in);
         CausalContext baseContext = decodeContext(in, actors);
         List<Dot> removed = decodeDots(in, actors);
         for (int i = 0; i < removed.size(); i++) {

@@ -63,16 +63,16 @@ public final class UpdateQueue {
 
         static QueuedCommit of(List<CommitStep> steps) {
             long bytes = 0;
-            for (CommitStep step : steps) {
-                bytes += OVERHEAD_BYTES + step.update().sizeBytes();
+            for (int i = 0; i < steps.size(); i++) {
+                bytes += OVERHEAD_BYTES + steps.get(i).update().sizeBytes();
             }
             return new QueuedCommit(steps, bytes);
         }
 
         @Override
         public boolean canUseReservedSpace() {
-            for (CommitStep step : steps) {
-                if (!step.update().canUseReservedSpace()) {
+            for (int i = 0; i < steps.size(); i++) {
+                if (!steps.get(i).update().canUseReservedSpace()) {
                     return false;
                 }
             }
