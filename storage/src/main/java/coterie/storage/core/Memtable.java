@@ -34,7 +34,7 @@ final class Memtable implements Overlay {
     /** The estimated disk usage of a record, in addition to its size in memory. */
     private static final long DISK_OVERHEAD_BYTES = 448;
 
-    private static final long MIN_DECODED_BYTES = 4 << 10;
+    private static final long MIN_DECODED_BYTES = 2 << 10;
 
     /** The estimated heap size of a decoded record, excluding its siblings. */
     private static final long DECODED_OVERHEAD_BYTES = 1 << 10;
