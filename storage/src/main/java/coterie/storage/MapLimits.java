@@ -27,12 +27,17 @@ final class MapLimits {
      * @param mayAddCounter whether an increment with a request id may have created its counter
      */
     static Change.@Nullable WriteRejection check(
-            Siblings before, Siblings after, int maxBytes, boolean mayAddCounter) {
+            Siblings before,
+            Siblings after,
+            int maxBytes,
+            boolean usesBlocks,
+            boolean mayAddCounter) {
         EntryCounts earlier = EntryCounts.of(before.values());
         EntryCounts later = EntryCounts.of(after.values());
         long maxIdBytes = MapUpdate.maxIdBytes(maxBytes);
-        if (later.idEntries() > Math.max(MapUpdate.MAX_ENTRIES, earlier.idEntries())) {
-            return new Change.TooManySiblings(MapUpdate.MAX_ENTRIES);
+        int maxIdEntries = (usesBlocks ? 2 : 1) * MapUpdate.MAX_ENTRIES;
+        if (later.idEntries() > Math.max(maxIdEntries, earlier.idEntries())) {
+            return new Change.TooManySiblings(maxIdEntries);
         }
         if (later.idBytes() > Math.max(maxIdBytes, earlier.idBytes())) {
             return new Change.SiblingsTooLarge(maxIdBytes);

@@ -34,7 +34,9 @@ import org.jspecify.annotations.Nullable;
  * @param writtenAtMillis the coordinator's clock
  * @param replicaCount the request's N
  * @param clusterMillis the cluster time, which an update with a request id requires
- * @param mayUseIdBlocks whether every member can read an {@link IdBlock}
+ * @param maxSingleIds how many ids get entries of their own before {@link IdBlock}s are used, or
+ *     {@link #NO_BLOCKS}. Blocks are a last resort, because an increment revives its whole block
+ *     after a concurrent removal
  */
 public record MapWrite(
         MapUpdate update,
@@ -43,13 +45,11 @@ public record MapWrite(
         long writtenAtMillis,
         int replicaCount,
         long clusterMillis,
-        boolean mayUseIdBlocks)
+        int maxSingleIds)
         implements Update {
 
-    /**
-     * With fewer entries for ids, each id gets its own, which a concurrent update never revives.
-     */
-    static final int MAX_SINGLE_IDS = 256;
+    /** For a cluster in which some member cannot read blocks. */
+    public static final int NO_BLOCKS = Integer.MAX_VALUE;
 
     /** An older block is final, long before it can be listed for folding. */
     private static final long MAX_OPEN_BLOCK_MILLIS = CounterFolding.RETRY_WINDOW_MILLIS / 2;
@@ -118,9 +118,13 @@ public record MapWrite(
                 }
             }
             this.usesBlocks =
-                    mayUseIdBlocks
-                            && !idIncrements.isEmpty()
-                            && EntryCounts.of(existing.values()).idEntries() >= MAX_SINGLE_IDS;
+                    maxSingleIds != NO_BLOCKS && !idIncrements.isEmpty() && !hasRoomForSingleIds();
+        }
+
+        private boolean hasRoomForSingleIds() {
+            EntryCounts counts = EntryCounts.of(existing.values());
+            return counts.idEntries() + idIncrements.size() <= maxSingleIds
+                    && counts.idBytes() < update.maxBytes();
         }
 
         Change apply(RecordLookup current, DotSource dotSource) {
@@ -204,7 +208,8 @@ public record MapWrite(
                 mayAddCounter |= !increment.counterExists;
             }
             Change.WriteRejection rejection =
-                    MapLimits.check(existing, updated, update.maxBytes(), mayAddCounter);
+                    MapLimits.check(
+                            existing, updated, update.maxBytes(), usesBlocks, mayAddCounter);
             if (rejection != null) {
                 return rejection;
             }

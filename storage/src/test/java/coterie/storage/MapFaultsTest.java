@@ -227,7 +227,7 @@ class MapFaultsTest {
                             0,
                             3,
                             AFTER_RETRY_WINDOW_MILLIS - 1,
-                            true));
+                            256));
             mergeAll(a, b, c);
             fold(AFTER_RETRY_WINDOW_MILLIS);
             if (fault == Fault.FOLDS_PART_OF_REQUEST_ID) {

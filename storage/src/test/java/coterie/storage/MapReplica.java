@@ -20,7 +20,7 @@ final class MapReplica implements DotSource {
     RecordLookup current = RecordLookup.Missing.MISSING;
     long wallMillis = NOW_MILLIS;
     long clusterMillis = NOW_MILLIS;
-    boolean mayUseIdBlocks = true;
+    int maxSingleIds = 256;
     private long incarnation;
     private long counter;
 
@@ -74,13 +74,7 @@ final class MapReplica implements DotSource {
     Change update(MapUpdate update, Siblings readSiblings, @Nullable CausalContext context) {
         return apply(
                 new MapWrite(
-                        update,
-                        readSiblings,
-                        context,
-                        wallMillis,
-                        3,
-                        clusterMillis,
-                        mayUseIdBlocks));
+                        update, readSiblings, context, wallMillis, 3, clusterMillis, maxSingleIds));
     }
 
     /** Applies an update whose removals are based on this replica's current state. */

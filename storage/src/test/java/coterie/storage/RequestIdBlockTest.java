@@ -25,7 +25,7 @@ class RequestIdBlockTest {
     private final MapReplica b = new MapReplica(2);
 
     private void fillSingleIds() {
-        IntStream.range(0, MapWrite.MAX_SINGLE_IDS).forEach(i -> a.increment("single" + i, 0));
+        IntStream.range(0, b.maxSingleIds).forEach(i -> a.increment("single" + i, 0));
         mergeAll(a, b);
     }
 
@@ -107,7 +107,7 @@ class RequestIdBlockTest {
         b.update(adding(MapEntry.counter("n", "id7", Long.MIN_VALUE + 1), MapEntry.flag("f")));
 
         assertThat(b.siblings()).isEqualTo(a.siblings());
-        assertThat(b.siblings().values()).hasSize(MapWrite.MAX_SINGLE_IDS + 2);
+        assertThat(b.siblings().values()).hasSize(b.maxSingleIds + 2);
         assertThat(b.view().counters())
                 .containsEntry(
                         "n",
@@ -118,7 +118,7 @@ class RequestIdBlockTest {
 
     @Test
     void noBlockIsWrittenWhileAMemberMayNotReadIt() {
-        a.mayUseIdBlocks = false;
+        a.maxSingleIds = MapWrite.NO_BLOCKS;
         fillSingleIds();
         a.increment("id", 1);
 
@@ -148,7 +148,7 @@ class RequestIdBlockTest {
 
     @Test
     void idsAtTheirEntryLimitLeaveRoomForAFullMap() {
-        a.mayUseIdBlocks = false;
+        a.maxSingleIds = MapWrite.NO_BLOCKS;
         a.update(addingEntries(i -> MapEntry.counter("n" + i, "id", 1)));
 
         assertThat(a.update(adding(MapEntry.counter("n0", "next", 1))))

@@ -209,7 +209,7 @@ final class FailureMapper {
                     .withAdvice(ID_ADVICE);
         }
         return rejected instanceof Change.TooManySiblings
-                ? problem.withAdvice("request ids have the same limit separately")
+                ? problem.withAdvice("entries for request ids are counted separately")
                         .withAdvice(ID_ADVICE)
                 : problem;
     }

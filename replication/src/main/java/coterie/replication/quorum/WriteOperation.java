@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WriteOperation extends ReplicationOperation<WriteOutcome> implements UpdateListener {
 
-    /** About 10,000 request ids. See {@link #sparesFallbacks}. */
+    /** A few thousand request ids. See {@link #sparesFallbacks}. */
     private static final long MAX_ID_BYTES_FOR_SPARE_COPIES = 128 << 10;
 
     private final Coordinator coordinator;
@@ -114,7 +114,9 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                         update.hasRequestId()
                                 ? shard().clusterClock().upperBoundMillis()
                                 : shard().clusterClock().millis(),
-                        shard().rings().metadata().supports(ClusterVersion.V0_4)));
+                        shard().rings().metadata().supports(ClusterVersion.V0_4)
+                                ? MapUpdate.MAX_ENTRIES
+                                : MapWrite.NO_BLOCKS));
     }
 
     private void prepare() {

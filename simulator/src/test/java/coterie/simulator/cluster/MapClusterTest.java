@@ -231,7 +231,8 @@ class MapClusterTest {
     @Test
     @Tag("ci")
     void blocksOfRequestIdsAreFoldedOnAllReplicasAtOnce() {
-        IntStream.range(0, 500).forEach(i -> increment(i % 4, "id" + i % 401));
+        addEntries(MapUpdate.MAX_ENTRIES, i -> MapEntry.counter("n", "single" + i, 0));
+        IntStream.range(0, 150).forEach(i -> increment(i % 4, "id" + i % 101));
         restart(1);
         for (int round = 0;
                 round < 1_000 && cluster.eventCount(Event.COUNTER_TOTALS_FOLDED) == 0;
@@ -245,7 +246,18 @@ class MapClusterTest {
         }
         cluster.advanceMillis(100);
 
-        assertConverged(401, 1);
+        assertConverged(101, 1);
+    }
+
+    /** A removal is exact only for ids that have entries of their own. */
+    @Test
+    void idsShareAnEntryOnlyOnceTheMapIsFullOfThem() {
+        addEntries(MapUpdate.MAX_ENTRIES - 2, i -> MapEntry.counter("n", "single" + i, 0));
+
+        IntStream.range(0, 5).forEach(i -> increment(0, "id" + i));
+        cluster.advanceMillis(200);
+
+        assertConverged(5, MapUpdate.MAX_ENTRIES + 1);
     }
 
     @Test

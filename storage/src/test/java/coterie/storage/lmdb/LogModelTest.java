@@ -81,7 +81,7 @@ final class LogModelTest {
                                 .mapToObj(i -> MapEntry.flag("f" + i))
                                 .toList();
                 MapUpdate update = new MapUpdate(flags, List.of(), List.of(), 1 << 20);
-                store.updateAsync(key, new MapWrite(update, Siblings.NONE, null, 0, 3, 0, true))
+                store.updateAsync(key, new MapWrite(update, Siblings.NONE, null, 0, 3, 0, 256))
                         .join();
             }
             RecordLookup acknowledged = store.read(key);
