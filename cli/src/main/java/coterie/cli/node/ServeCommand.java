@@ -42,6 +42,7 @@ public final class ServeCommand implements Subcommand {
         Configuration configuration = node.configuration();
         Logging.apply(configuration.settings().telemetry());
         AtomicReference<@Nullable Server> running = new AtomicReference<>();
+        SoftHeapLimit.followUsage();
         NodeRuntime.ShutdownHook shutdown =
                 new NodeRuntime.ShutdownHook(() -> {
                     Server server = running.get();
