@@ -84,7 +84,7 @@ public final class MapChanges {
 
     /**
      * Makes the increments idempotent, so that the client retries the update after an unknown
-     * outcome. A key supports about five such updates per second.
+     * outcome. A key supports about 100 such updates per second.
      */
     public MapChanges once() {
         return once(UUID.randomUUID().toString());
