@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class StrongKeysSimulationTest {
 
     private static final Seeds SEEDS = new Seeds(1, 8);
-    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(40);
+    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(64);
     private static final int LONG_SEEDS = 700;
 
     /** One in this many seeds changes the ring several times in a row. */
