@@ -3,6 +3,7 @@ package coterie.server;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.config.FileProblem;
 import coterie.consensus.Snapshot;
 import coterie.replication.membership.metadata.ClusterMetadata;
@@ -58,6 +59,11 @@ public record BackupFile(
      * @param ring a fingerprint of the replica placement
      * @param verifiedAtMillis the node had every write that other replicas had stored by this time;
      *     0 if unknown
+     * @param pause the id of the cluster-wide pause in which the snapshot was taken, or empty.
+     *     Backups with the same id are one consistent snapshot of the cluster
+     * @param clusterMillis the cluster time just before the snapshot, or 0 if the node had none
+     * @param mayVote whether the node trusted its strong keys. It does not while its data directory
+     *     may be an outdated copy
      */
     public record Manifest(
             int format,
@@ -67,7 +73,24 @@ public record BackupFile(
             int release,
             String ring,
             long takenAtMillis,
-            long verifiedAtMillis) {}
+            long verifiedAtMillis,
+            String pause,
+            long clusterMillis,
+            boolean mayVote) {
+
+        /** Supplies the fields that versions before 0.4.0 did not write. */
+        static Manifest parse(byte[] json) throws IOException {
+            ObjectNode fields =
+                    JSON.createObjectNode()
+                            .put("pause", "")
+                            .put("clusterMillis", 0)
+                            .put("mayVote", true);
+            if (JSON.readTree(json) instanceof ObjectNode stored) {
+                fields.setAll(stored);
+            }
+            return JSON.treeToValue(fields, Manifest.class);
+        }
+    }
 
     /** Consumes one ZIP entry, such as the rows of a shard. */
     interface EntryReader {
@@ -115,7 +138,7 @@ public record BackupFile(
                     MetadataLogFile.decode(readBytes(path, METADATA_LOG)).state().snapshot();
             return new BackupFile(
                     path,
-                    JSON.readValue(json, Manifest.class),
+                    Manifest.parse(json),
                     metadataLog,
                     MetadataCodec.decodeState(metadataLog.state().toArray()));
         } catch (IOException | MalformedException e) {
@@ -139,7 +162,7 @@ public record BackupFile(
         try (ZipInputStream zip = new ZipInputStream(new BufferedInputStream(stream))) {
             // Unlike ZipFile, ZipInputStream verifies the checksum of each entry.
             requireEntry(zip, MANIFEST);
-            Manifest manifest = JSON.readValue(zip.readAllBytes(), Manifest.class);
+            Manifest manifest = Manifest.parse(zip.readAllBytes());
             requireEntry(zip, METADATA_LOG);
             for (int shard = 0; shard < manifest.shards(); shard++) {
                 requireEntry(zip, SHARD_PREFIX + shard);

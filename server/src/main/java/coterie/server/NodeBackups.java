@@ -6,8 +6,9 @@ import coterie.consensus.Snapshot;
 import coterie.http.admin.BackupSource;
 import coterie.http.admin.RepairStatus;
 import coterie.http.edge.ReadinessGate;
-import coterie.replication.membership.ClusterView;
+import coterie.replication.Node;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.strong.StrongPlacement;
 import coterie.ring.ClusterId;
 import coterie.ring.Key;
 import coterie.ring.Ring;
@@ -25,7 +26,7 @@ import java.util.function.Consumer;
 /** Takes backups of a running node. The caller must request only one at a time. */
 record NodeBackups(
         ClusterId bootstrapId,
-        ClusterView cluster,
+        Node cluster,
         Storage storage,
         MetadataLogService metadataService,
         RepairStatus repair,
@@ -38,6 +39,13 @@ record NodeBackups(
         // Collect the manifest's values first, so that the snapshot is at least as recent as the
         // manifest says.
         long nowMillis = System.currentTimeMillis();
+        long clusterMillis = Math.max(0, cluster.clock().millis());
+        boolean mayVote =
+                StrongPlacement.canParticipate(
+                        cluster.metadata(),
+                        cluster.ring(),
+                        cluster.isRollbackCheckDone(),
+                        cluster.isRollbackCheckConfirmed());
         RepairStatus.RepairState repairSummary = await(repair::collectRepairState);
         String ring = ringFingerprint(cluster.metadata());
         Snapshot metadataSnapshot = await(metadataService::readSnapshot);
@@ -58,7 +66,10 @@ record NodeBackups(
                             storage.createdByRelease(),
                             ring,
                             nowMillis,
-                            verifiedMillis);
+                            verifiedMillis,
+                            "",
+                            clusterMillis,
+                            mayVote);
             BackupFile.write(
                     manifest,
                     metadataSnapshot,

@@ -79,7 +79,7 @@ class BackupReaderTest {
             out.writeByte(255);
         }
         BackupFile.Manifest manifest =
-                new BackupFile.Manifest(1, "bootstrap-id", node, 1, 2, "ring", 0, 0);
+                new BackupFile.Manifest(1, "bootstrap-id", node, 1, 2, "ring", 0, 0, "", 0, true);
         return new BackupFile(file, manifest, BootstrapSnapshot.snapshot(METADATA, 3), METADATA);
     }
 

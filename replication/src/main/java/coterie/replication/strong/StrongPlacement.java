@@ -3,16 +3,19 @@ package coterie.replication.strong;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.StrongKeyMetadata;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.AcceptorSet;
 import coterie.ring.Key;
 import coterie.ring.MemberState;
+import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PendingRingChange;
 import coterie.ring.PendingRingChange.Step;
 import coterie.ring.PreferenceList;
+import coterie.ring.Ring;
 import coterie.ring.Target;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 
 /** The rules for which nodes replicate strong keys, and when they may take part in quorums. */
-final class StrongPlacement {
+public final class StrongPlacement {
 
     private StrongPlacement() {}
 
@@ -42,23 +45,42 @@ final class StrongPlacement {
      * quorum needs a second node anyway.
      */
     static boolean canParticipate(ShardContext shard) {
-        return shard.isRollbackCheckDone()
-                && shard.rings().metadata().strong().hasReplicaCount()
-                && (shard.isRollbackCheckConfirmed() || isSoleReplica(shard));
+        return canParticipate(
+                shard.rings().metadata(),
+                shard.rings().readRing(),
+                shard.isRollbackCheckDone(),
+                shard.isRollbackCheckConfirmed());
+    }
+
+    /** Like {@link #canParticipate(ShardContext)}, for callers outside a shard. */
+    public static boolean canParticipate(
+            ClusterMetadata metadata,
+            Ring readRing,
+            boolean isRollbackCheckDone,
+            boolean isCheckConfirmed) {
+        return isRollbackCheckDone
+                && metadata.strong().hasReplicaCount()
+                && (isCheckConfirmed || isSoleReplica(metadata, readRing));
     }
 
     /** Ignores members that are being removed, because they will never respond. */
-    private static boolean isSoleReplica(ShardContext shard) {
-        return replicaCount(shard) == 1
-                || shard.rings().topology().readRing().members().stream()
+    private static boolean isSoleReplica(ClusterMetadata metadata, Ring readRing) {
+        Membership membership = metadata.membership();
+        return metadata.strong().replicaCount() == 1
+                || readRing.members().stream()
                                 .filter(member ->
-                                        member.canOwnPartitions() && !isRemoved(shard, member.id()))
+                                        member.canOwnPartitions()
+                                                && !isRemoved(membership, member.id()))
                                 .count()
                         == 1;
     }
 
     static boolean isRemoved(ShardContext shard, NodeId member) {
-        return shard.rings().metadata().membership().states().get(member) == MemberState.REMOVED;
+        return isRemoved(shard.rings().metadata().membership(), member);
+    }
+
+    private static boolean isRemoved(Membership membership, NodeId member) {
+        return membership.states().get(member) == MemberState.REMOVED;
     }
 
     static boolean isRingSettled(ShardContext shard) {
