@@ -1,0 +1,70 @@
+package coterie.cli.backup;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.List;
+import java.util.Locale;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The contents of {@code backup.json}, which is stored last and thereby completes a backup. The
+ * component names are its fields.
+ *
+ * @param id the random id of the backup, which is also the directory of its files
+ * @param cluster the id of the cluster that was backed up
+ * @param takenAt the time of the snapshot by the nodes' clocks, in ISO 8601
+ * @param missingMembers the members that did not take part
+ * @param buckets the properties of the buckets that have their own, as in {@code export.json}
+ * @param tables the DynamoDB tables, by name
+ */
+record BackupManifest(
+        int format,
+        String id,
+        String cluster,
+        String takenAt,
+        List<String> missingMembers,
+        SortedMap<String, JsonNode> buckets,
+        SortedMap<String, TableDefinition> tables,
+        List<DataFile> files) {
+
+    static final String NAME = "backup.json";
+    static final int FORMAT = 1;
+
+    /**
+     * @param description the table as {@code DescribeTable} returns it
+     * @param tags the table's tags, as {@code coterie.dynamodb.table.Table#tags} returns them
+     * @param options the other stored settings, such as those of encryption, by their stored names
+     */
+    record TableDefinition(
+            JsonNode description,
+            @Nullable String timeToLiveAttribute,
+            JsonNode tags,
+            SortedMap<String, JsonNode> options) {}
+
+    /**
+     * One gzipped file of JSON lines. It may consist of several gzip members.
+     *
+     * @param name the file's name in the {@link BackupStore}
+     * @param source the bucket or table that the lines belong to
+     * @param bytes the length of the gzipped file
+     * @param sha256 the digest of the gzipped file, in lower-case hexadecimal
+     */
+    record DataFile(String name, Kind kind, String source, long bytes, long lines, String sha256) {}
+
+    /** What a file's lines are. */
+    enum Kind {
+        /** Ordinary keys, as {@code export} prints them. */
+        ORDINARY,
+        /** Strong keys, as {@code export --strong} prints them. */
+        STRONG,
+        /** The items of a table, as {@code import --table} reads them. */
+        TABLE;
+
+        @JsonValue
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+}
