@@ -2,6 +2,7 @@ package coterie.cli.backup;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.SortedMap;
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The contents of {@code backup.json}, which is stored last and thereby completes a backup. The
- * component names are its fields.
+ * component names are its fields. {@link ManifestJson} adds a checksum.
  *
  * @param id the random id of the backup, which is also the directory of its files
  * @param cluster the id of the cluster that was backed up
@@ -30,6 +31,20 @@ record BackupManifest(
 
     static final String NAME = "backup.json";
     static final int FORMAT = 1;
+
+    /**
+     * Reads the manifest of a complete backup.
+     *
+     * @throws IOException naming the file, if it is missing, corrupt, or of a newer format
+     */
+    static BackupManifest read(BackupStore store) throws IOException {
+        return ManifestJson.read(store);
+    }
+
+    /** Returns the contents of {@link #NAME}. */
+    byte[] toJson() {
+        return ManifestJson.write(this);
+    }
 
     /**
      * @param description the table as {@code DescribeTable} returns it
