@@ -117,6 +117,7 @@ final class RouteTable {
         registerStrongKeyRoutes();
         registerClusterRoutes();
         registerNodeRoutes();
+        registerBackupRoutes();
     }
 
     private void registerOrdinaryKeyRoutes() {
@@ -253,17 +254,6 @@ final class RouteTable {
                 on(POST, ADMIN, withoutQueryParameters(repair::startRound)));
         routes.at("/v1/hints", onGetOrHead(STATUS, withoutQueryParameters(repair::hints)));
 
-        BackupRoutes backups = new BackupRoutes(dependencies.backups(), dependencies.meters());
-        routes.at(
-                "/v1/node/backup",
-                on(GET, ADMIN, whenReady(withoutQueryParameters(backups::backup))));
-        routes.at(
-                "/v1/node/buckets",
-                on(GET, ADMIN, whenReady(withoutQueryParameters(backups::buckets))));
-        routes.at(
-                "/v1/node/horizon",
-                on(GET, STATUS, whenReady(withoutQueryParameters(backups::restoreConstraints))));
-
         NodeRoutes node =
                 new NodeRoutes(
                         dependencies.cluster().self(),
@@ -290,6 +280,26 @@ final class RouteTable {
                         withoutQueryParameters(
                                 exchange -> exchange.end(200, HttpExchange.JSON_TYPE, openApi))));
         registerConsoleRoutes(repair);
+    }
+
+    private void registerBackupRoutes() {
+        BackupRoutes backups = new BackupRoutes(dependencies.backups(), dependencies.meters());
+        routes.at(
+                "/v1/node/backup",
+                on(GET, ADMIN, whenReady(withoutQueryParameters(backups::backup))));
+        routes.at(
+                "/v1/node/backups/{id}",
+                on(GET, ADMIN, whenReady(backups::download)),
+                on(DELETE, ADMIN, backups::cancel));
+        routes.at("/v1/node/backups/{id}/prepare", on(POST, ADMIN, whenReady(backups::prepare)));
+        routes.at("/v1/node/backups/{id}/pause", on(POST, ADMIN, whenReady(backups::pause)));
+        routes.at("/v1/node/backups/{id}/resume", on(POST, ADMIN, backups::resume));
+        routes.at(
+                "/v1/node/buckets",
+                on(GET, ADMIN, whenReady(withoutQueryParameters(backups::buckets))));
+        routes.at(
+                "/v1/node/horizon",
+                on(GET, STATUS, whenReady(withoutQueryParameters(backups::restoreConstraints))));
     }
 
     private void registerConsoleRoutes(RepairRoutes repair) {

@@ -5,6 +5,7 @@ import coterie.advice.WriteSample;
 import coterie.http.admin.BackupSource;
 import coterie.http.admin.MemberAddresses;
 import coterie.http.admin.NodeStatus;
+import coterie.http.admin.PreparedBackup;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.ClientLimits;
 import coterie.http.edge.HttpEdge;
@@ -40,9 +41,12 @@ import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
@@ -77,6 +81,9 @@ public final class ApiServer implements AutoCloseable {
 
     /** Runs between the two chunks of a backup. If null, backups fail. */
     public volatile @Nullable Runnable duringBackup;
+
+    /** The steps that cluster backups have taken. */
+    public final BlockingQueue<String> backupSteps = new LinkedBlockingQueue<>();
 
     private final Vertx vertx = Vertx.vertx();
     private final HttpEdge edge;
@@ -343,6 +350,12 @@ public final class ApiServer implements AutoCloseable {
                 hook.run();
                 out.write(2);
             }
+        }
+
+        @Override
+        public PreparedBackup prepare(String id) {
+            return new FakePreparedBackup(
+                    id, backupSteps, Objects.requireNonNullElse(duringBackup, () -> {}));
         }
 
         @Override

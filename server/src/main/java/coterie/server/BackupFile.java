@@ -157,8 +157,12 @@ public record BackupFile(
         }
     }
 
-    /** Reads a backup from a stream up to its end, and fails unless it is complete. */
-    public static Manifest check(InputStream stream) throws IOException {
+    /**
+     * Reads a backup from a stream up to its end, and fails unless it is complete.
+     *
+     * @param onRow is called for each row
+     */
+    public static Manifest check(InputStream stream, Runnable onRow) throws IOException {
         try (ZipInputStream zip = new ZipInputStream(new BufferedInputStream(stream))) {
             // Unlike ZipFile, ZipInputStream verifies the checksum of each entry.
             requireEntry(zip, MANIFEST);
@@ -166,7 +170,7 @@ public record BackupFile(
             requireEntry(zip, METADATA_LOG);
             for (int shard = 0; shard < manifest.shards(); shard++) {
                 requireEntry(zip, SHARD_PREFIX + shard);
-                ShardCopy.check(zip);
+                ShardCopy.check(zip, onRow);
             }
             zip.closeEntry();
             stream.transferTo(OutputStream.nullOutputStream());

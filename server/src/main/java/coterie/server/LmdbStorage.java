@@ -167,8 +167,8 @@ final class LmdbStorage implements Storage {
     }
 
     @Override
-    public DirectorySnapshot snapshot() throws IOException {
-        return directory.snapshot();
+    public DirectorySnapshot prepareSnapshot() {
+        return directory.prepareSnapshot();
     }
 
     @Override

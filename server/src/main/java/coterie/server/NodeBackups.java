@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.consensus.Snapshot;
 import coterie.http.admin.BackupSource;
+import coterie.http.admin.PreparedBackup;
 import coterie.http.admin.RepairStatus;
 import coterie.http.edge.ReadinessGate;
 import coterie.replication.Node;
@@ -16,12 +17,15 @@ import coterie.ring.Target;
 import coterie.storage.StoredRecord;
 import coterie.storage.lmdb.DirectorySnapshot;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Takes backups of a running node. The caller must request only one at a time. */
 record NodeBackups(
@@ -34,53 +38,137 @@ record NodeBackups(
         ReadinessGate gate)
         implements BackupSource {
 
+    /** Leaves a margin, so that a write that arrives as the pause begins takes less than 500 ms. */
+    private static final Duration MAX_PAUSE = Duration.ofMillis(400);
+
     @Override
     public void backUp(Target target) throws IOException {
-        // Collect the manifest's values first, so that the snapshot is at least as recent as the
-        // manifest says.
-        long nowMillis = System.currentTimeMillis();
-        long clusterMillis = Math.max(0, cluster.clock().millis());
-        boolean mayVote =
-                StrongPlacement.canParticipate(
-                        cluster.metadata(),
-                        cluster.ring(),
-                        cluster.isRollbackCheckDone(),
-                        cluster.isRollbackCheckConfirmed());
-        RepairStatus.RepairState repairSummary = await(repair::collectRepairState);
-        String ring = ringFingerprint(cluster.metadata());
-        Snapshot metadataSnapshot = await(metadataService::readSnapshot);
-        try (DirectorySnapshot snapshot = storage.snapshot()) {
+        try (Backup backup = new Backup("")) {
+            backup.takeWithoutPause();
+            backup.write(target);
+        }
+    }
+
+    @Override
+    public PreparedBackup prepare(String id) throws IOException {
+        return new Backup(id);
+    }
+
+    /** One backup, from its preparation to the release of its snapshot. */
+    private final class Backup implements PreparedBackup {
+        private final String pauseId;
+        private final long epoch = currentEpoch();
+        private final String ring = ringFingerprint(cluster.metadata());
+        private final RepairStatus.RepairState repairState = await(repair::collectRepairState);
+        private final DirectorySnapshot snapshot;
+        private final CompletableFuture<Snapshot> metadataLog = new CompletableFuture<>();
+        private BackupFile.@Nullable Manifest manifest;
+        private long rows;
+
+        Backup(String pauseId) throws IOException {
+            this.pauseId = pauseId;
+            requireSameRing();
+            snapshot = storage.prepareSnapshot();
+        }
+
+        void takeWithoutPause() throws IOException {
+            manifest = newManifest();
+            metadataLog.complete(await(metadataService::readSnapshot));
+            snapshot.flush();
+            requireSameRing();
+        }
+
+        @Override
+        public Status status() {
+            return new Status(cluster.self().value(), epoch, rows);
+        }
+
+        @Override
+        public void pause() throws IOException {
+            manifest = newManifest();
+            if (!snapshot.pause(MAX_PAUSE)) {
+                throw new IOException(
+                        "a shard did not finish its writes within "
+                                + MAX_PAUSE.toMillis()
+                                + " ms; its disk is busy, full or has failed");
+            }
+            metadataService.readSnapshot(metadataLog::complete);
+        }
+
+        @Override
+        public void resume() throws IOException {
+            if (!snapshot.resume()) {
+                throw new IOException(
+                        "the pause reached its limit of " + MAX_PAUSE.toMillis() + " ms");
+            }
+            // Checked only now, so that writes need not wait for it.
+            var _ = await(metadataLog);
+            requireSameRing();
+            if (currentEpoch() != epoch) {
+                throw new IOException("a new epoch began during the backup");
+            }
+            rows = snapshot.estimatedRows();
+        }
+
+        private void requireSameRing() throws IOException {
             if (ring.isEmpty() || !ring.equals(ringFingerprint(cluster.metadata()))) {
                 throw new IOException(
                         "the ring is changing, so the backups of its members would be inconsistent;"
                                 + " try again after the change");
             }
-            long verifiedMillis =
-                    repairSummary.neverVerified() > 0 ? 0 : repairSummary.oldestVerifiedAtMillis();
-            BackupFile.Manifest manifest =
-                    new BackupFile.Manifest(
-                            BackupFile.FORMAT,
-                            bootstrapId.value(),
-                            cluster.self().value(),
-                            snapshot.shardCount(),
-                            storage.createdByRelease(),
-                            ring,
-                            nowMillis,
-                            verifiedMillis,
-                            "",
-                            clusterMillis,
-                            mayVote);
-            BackupFile.write(
-                    manifest,
-                    metadataSnapshot,
-                    snapshot,
-                    target.open(() -> !gate.isOpen() || snapshot.isBlockingShard()));
         }
+
+        /** Precedes the snapshot, so that the snapshot is at least as recent as it says. */
+        private BackupFile.Manifest newManifest() {
+            return new BackupFile.Manifest(
+                    BackupFile.FORMAT,
+                    bootstrapId.value(),
+                    cluster.self().value(),
+                    storage.shardCount(),
+                    storage.createdByRelease(),
+                    ring,
+                    System.currentTimeMillis(),
+                    repairState.neverVerified() > 0 ? 0 : repairState.oldestVerifiedAtMillis(),
+                    pauseId,
+                    Math.max(0, cluster.clock().millis()),
+                    StrongPlacement.canParticipate(
+                            cluster.metadata(),
+                            cluster.ring(),
+                            cluster.isRollbackCheckDone(),
+                            cluster.isRollbackCheckConfirmed()));
+        }
+
+        @Override
+        public void write(Target target) throws IOException {
+            BackupFile.write(
+                    Objects.requireNonNull(manifest),
+                    await(metadataLog),
+                    snapshot,
+                    target.open(this::shouldAbort));
+        }
+
+        @Override
+        public boolean shouldAbort() {
+            return !gate.isOpen() || snapshot.isBlockingShard();
+        }
+
+        @Override
+        public void close() {
+            snapshot.close();
+        }
+    }
+
+    private long currentEpoch() {
+        return cluster.metadata().membership().epoch().value();
     }
 
     private static <T> T await(Consumer<Consumer<T>> request) {
         CompletableFuture<T> result = new CompletableFuture<>();
         request.accept(result::complete);
+        return await(result);
+    }
+
+    private static <T> T await(CompletableFuture<T> result) {
         return result.orTimeout(LifecycleSteps.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).join();
     }
 

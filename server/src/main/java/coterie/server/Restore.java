@@ -212,16 +212,23 @@ public final class Restore {
                 backups.stream()
                         .mapToLong(backup -> backup.manifest().takenAtMillis())
                         .summaryStatistics();
+        boolean isConsistent = isOneSnapshot(backups);
         warnings.add(
-                "the backups are from "
-                        + Instant.ofEpochMilli(backupTimes.getMin())
-                        + " to "
-                        + Instant.ofEpochMilli(backupTimes.getMax())
-                        + "; writes and deletes in that period may or may not be included");
+                isConsistent
+                        ? "the backups are one consistent snapshot from "
+                                + Instant.ofEpochMilli(backupTimes.getMax())
+                                + "; later writes and deletes are not included"
+                        : "the backups are from "
+                                + Instant.ofEpochMilli(backupTimes.getMin())
+                                + " to "
+                                + Instant.ofEpochMilli(backupTimes.getMax())
+                                + "; writes and deletes in that period may or may not be included");
         if (metadata.strong().isInUse()) {
             warnings.add(
-                    "transactions in that period may be included partially, and locks will reissue"
-                            + " later fencing tokens");
+                    (isConsistent
+                                    ? ""
+                                    : "transactions in that period may be included partially, and ")
+                            + "locks will reissue later fencing tokens");
         }
         if (!metadata.credentials().isEmpty()) {
             warnings.add(
@@ -229,6 +236,13 @@ public final class Restore {
                             + metadata.credentials().keySet());
         }
         return warnings;
+    }
+
+    /** Whether all backups were taken in the same cluster-wide pause. */
+    private static boolean isOneSnapshot(List<BackupFile> backups) {
+        String pause = backups.getFirst().manifest().pause();
+        return !pause.isEmpty()
+                && backups.stream().allMatch(backup -> backup.manifest().pause().equals(pause));
     }
 
     private static void write(

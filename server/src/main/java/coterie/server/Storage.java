@@ -32,8 +32,8 @@ interface Storage {
     /** The file with the time of this node's last tombstone purge. */
     DurableFile purgeWatermarkFile();
 
-    /** Takes a snapshot of all shards. */
-    DirectorySnapshot snapshot() throws IOException;
+    /** Prepares a snapshot of all shards. */
+    DirectorySnapshot prepareSnapshot();
 
     /** Lists the buckets that contain strong keys, or those that contain ordinary keys. */
     SortedSet<String> buckets(boolean strongKeys) throws IOException;

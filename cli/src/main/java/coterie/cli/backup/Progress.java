@@ -11,24 +11,24 @@ final class Progress {
     private static final long INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
 
     private final String phase;
-    private final long totalBytes;
+    private final long total;
     private final LongSupplier nanos;
     private final Consumer<String> output;
     private final long startNanos;
     private long reportedAtNanos;
-    private long doneBytes;
+    private long done;
 
     /** Reports to standard error. */
-    Progress(String phase, long totalBytes) {
-        this(phase, totalBytes, System::nanoTime, System.err::println);
+    Progress(String phase, long total) {
+        this(phase, total, System::nanoTime, System.err::println);
     }
 
     /**
-     * @param totalBytes the expected amount of work, which may be an estimate
+     * @param total the expected amount of work in any unit, which may be an estimate
      */
-    Progress(String phase, long totalBytes, LongSupplier nanos, Consumer<String> output) {
+    Progress(String phase, long total, LongSupplier nanos, Consumer<String> output) {
         this.phase = phase;
-        this.totalBytes = totalBytes;
+        this.total = total;
         this.nanos = nanos;
         this.output = output;
         this.startNanos = nanos.getAsLong();
@@ -36,15 +36,15 @@ final class Progress {
         output.accept(phase);
     }
 
-    synchronized void add(long bytes) {
-        doneBytes += bytes;
+    synchronized void add(long amount) {
+        done += amount;
         long now = nanos.getAsLong();
-        if (now - reportedAtNanos < INTERVAL_NANOS || doneBytes == 0) {
+        if (now - reportedAtNanos < INTERVAL_NANOS || done == 0) {
             return;
         }
         reportedAtNanos = now;
         // An estimated total may be too low.
-        double fraction = Math.min(0.99, (double) doneBytes / totalBytes);
+        double fraction = Math.min(0.99, (double) done / total);
         long secondsLeft = (long) Math.ceil((now - startNanos) * (1 - fraction) / fraction / 1e9);
         output.accept(
                 "%s: %s %%, about %s left"

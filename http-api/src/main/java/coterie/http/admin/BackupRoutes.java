@@ -1,36 +1,43 @@
 package coterie.http.admin;
 
+import coterie.http.admin.BackupAttempt.Step;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestRejectedException;
+import coterie.http.edge.RequestTarget;
 import coterie.telemetry.Meters;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.http.HttpHeaders;
-import io.vertx.core.http.HttpServerResponse;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
+import java.time.Duration;
 import java.time.Instant;
-import java.util.Objects;
-import java.util.Queue;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
+import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles {@code /v1/node/backup} and related endpoints. Requests that read storage run one at a
- * time, each on its own thread.
+ * time, each on its own thread. The steps of a cluster backup count as one such request.
  */
 public final class BackupRoutes {
+
+    private static final String ATTEMPTS_PATH = "/v1/node/backups/";
+    private static final Pattern ATTEMPT_ID = Pattern.compile("[A-Za-z0-9-]{1,64}");
+
+    /** How long a new attempt waits for a cancelled one to release its snapshot. */
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(5);
 
     private final BackupSource source;
     private final Semaphore storagePermit = new Semaphore(1);
     private final AtomicLong lastBackupEpochSeconds = new AtomicLong();
+    private volatile @Nullable BackupAttempt latestAttempt;
 
     public BackupRoutes(BackupSource source, Meters meters) {
         this.source = source;
@@ -54,110 +61,142 @@ public final class BackupRoutes {
     }
 
     public void backup(HttpExchange exchange) {
-        HttpServerResponse response = exchange.request().response();
         runExclusively(
                 exchange,
                 () -> {
-                    source.backUp(shouldAbort ->
-                            new BufferedOutputStream(
-                                    new ResponseStream(exchange, shouldAbort),
-                                    HttpExchange.CHUNK_BYTES));
-                    lastBackupEpochSeconds.set(Instant.now().getEpochSecond());
-                    return () -> {
-                        var _ = response.end();
-                        exchange.markFinished(200);
-                    };
+                    source.backUp(targetOf(exchange));
+                    return () -> finishDownload(exchange);
                 });
+    }
+
+    private static BackupSource.Target targetOf(HttpExchange exchange) {
+        return shouldAbort ->
+                new BufferedOutputStream(
+                        new BackupResponseStream(exchange, shouldAbort), HttpExchange.CHUNK_BYTES);
+    }
+
+    private void finishDownload(HttpExchange exchange) {
+        lastBackupEpochSeconds.set(Instant.now().getEpochSecond());
+        var _ = exchange.request().response().end();
+        exchange.markFinished(200);
     }
 
     private void runExclusively(HttpExchange exchange, Callable<Runnable> work) {
         if (!storagePermit.tryAcquire()) {
-            throw new RequestRejectedException(
-                    Problem.of(ProblemCode.CONFLICT, "a backup of this node is in progress"));
+            throw inProgress();
         }
-        Thread.ofPlatform()
-                .daemon()
-                .name("backup")
-                .start(() -> {
-                    Runnable respond;
-                    try {
-                        respond = work.call();
-                    } catch (Exception e) {
-                        respond = () -> onFailure(exchange, e);
-                    } finally {
-                        storagePermit.release();
-                    }
-                    exchange.runOnEventLoop(respond);
-                });
+        startThread(() -> {
+            Runnable respond;
+            try {
+                respond = work.call();
+            } catch (Exception e) {
+                respond = () -> onFailure(exchange, e, Problem::notReady);
+            } finally {
+                storagePermit.release();
+            }
+            exchange.runOnEventLoop(respond);
+        });
     }
 
-    private static void onFailure(HttpExchange exchange, Exception e) {
-        if (e instanceof IOException
-                && (exchange.isDone() || !exchange.request().response().headWritten())) {
-            exchange.sendProblem(Problem.notReady(String.valueOf(e.getMessage())));
-        } else {
-            exchange.handleFailure(e);
+    /** Starts an attempt. It replaces an earlier one, whose command may have died. */
+    public synchronized void prepare(HttpExchange exchange, RequestTarget target) {
+        String id = attemptId(target);
+        BackupAttempt previous = latestAttempt;
+        if (previous != null && previous.id().equals(id)) {
+            throw conflict("the backup " + id + " has already been prepared");
         }
+        if (previous != null && !previous.cancel()) {
+            throw inProgress();
+        }
+        BackupAttempt attempt = new BackupAttempt(id, exchange, BackupAttempt.IDLE_TIMEOUT);
+        latestAttempt = attempt;
+        startThread(() -> run(attempt));
+    }
+
+    private void run(BackupAttempt attempt) {
+        Consumer<HttpExchange> respond = this::finishDownload;
+        try {
+            if (!storagePermit.tryAcquire(RELEASE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
+                throw inProgress();
+            }
+            try (PreparedBackup backup = source.prepare(attempt.id())) {
+                backup.write(targetOf(attempt.takeSnapshot(backup)));
+            } finally {
+                storagePermit.release();
+            }
+        } catch (Exception e) {
+            respond = exchange -> onFailure(exchange, e, reason -> conflict(reason).problem());
+        }
+        HttpExchange last = attempt.end();
+        if (last != null) {
+            Consumer<HttpExchange> response = respond;
+            last.runOnEventLoop(() -> response.accept(last));
+        }
+    }
+
+    public void pause(HttpExchange exchange, RequestTarget target) {
+        offer(Step.PAUSE, exchange, target);
+    }
+
+    public void resume(HttpExchange exchange, RequestTarget target) {
+        offer(Step.RESUME, exchange, target);
+    }
+
+    public void download(HttpExchange exchange, RequestTarget target) {
+        offer(Step.DOWNLOAD, exchange, target);
+    }
+
+    private void offer(Step step, HttpExchange exchange, RequestTarget target) {
+        String id = attemptId(target);
+        BackupAttempt attempt = latestAttempt;
+        if (attempt == null || !attempt.id().equals(id) || !attempt.offer(step, exchange)) {
+            throw conflict(
+                    "the backup %s is unknown, was cancelled, or does not expect a %s now"
+                            .formatted(id, step.name().toLowerCase(Locale.ROOT)));
+        }
+    }
+
+    public void cancel(HttpExchange exchange, RequestTarget target) {
+        String id = attemptId(target);
+        BackupAttempt attempt = latestAttempt;
+        if (attempt != null && attempt.id().equals(id) && !attempt.cancel()) {
+            throw inProgress();
+        }
+        exchange.end(204);
+    }
+
+    private static String attemptId(RequestTarget target) {
+        var _ = target.parseAllowedParameters(Set.of());
+        String id = target.path().substring(ATTEMPTS_PATH.length()).split("/", -1)[0];
+        if (!ATTEMPT_ID.matcher(id).matches()) {
+            throw RequestRejectedException.badRequest(
+                    "the backup id '" + id + "' must be 1 to 64 letters, digits and hyphens");
+        }
+        return id;
+    }
+
+    private static void startThread(Runnable work) {
+        Thread.ofPlatform().daemon().name("backup").start(work);
+    }
+
+    private static RequestRejectedException inProgress() {
+        return conflict("a backup of this node is in progress");
+    }
+
+    private static RequestRejectedException conflict(String detail) {
+        return new RequestRejectedException(Problem.of(ProblemCode.CONFLICT, detail));
     }
 
     /**
-     * A response body as a stream that blocks the writing thread until each chunk has been sent.
+     * @param problem describes an {@link IOException}
      */
-    private static final class ResponseStream extends OutputStream {
-
-        private static final long POLL_MILLIS = 100;
-
-        private final HttpExchange exchange;
-        private final BooleanSupplier shouldAbort;
-
-        ResponseStream(HttpExchange exchange, BooleanSupplier shouldAbort) {
-            this.exchange = exchange;
-            this.shouldAbort = shouldAbort;
-        }
-
-        @Override
-        public void write(int singleByte) throws IOException {
-            write(new byte[] {(byte) singleByte}, 0, 1);
-        }
-
-        @Override
-        public void write(byte[] bytes, int from, int length) throws IOException {
-            Buffer chunk = Buffer.buffer(length).appendBytes(bytes, from, length);
-            BlockingQueue<Boolean> sendResult = new ArrayBlockingQueue<>(1);
-            exchange.runOnEventLoop(() -> send(chunk, sendResult));
-            long deadline = System.nanoTime() + exchange.client().slowTimeout().toNanos();
-            try {
-                while (!shouldAbort.getAsBoolean() && System.nanoTime() - deadline < 0) {
-                    Boolean wasSent = sendResult.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
-                    if (Objects.equals(wasSent, true)) {
-                        return;
-                    }
-                    if (wasSent != null) {
-                        throw new IOException("the client disconnected");
-                    }
-                }
-            } catch (InterruptedException _) {
-                Thread.currentThread().interrupt();
-            }
-            throw new IOException(
-                    "the backup was aborted: its client is too slow, or the node is stopping or needs the disk space");
-        }
-
-        private void send(Buffer chunk, Queue<Boolean> sendResult) {
-            HttpServerResponse response = exchange.request().response();
-            Problem accessProblem = exchange.recheckAccess();
-            if (accessProblem != null) {
-                exchange.sendProblem(accessProblem);
-            }
-            if (accessProblem != null || exchange.isDone()) {
-                sendResult.add(false);
-                return;
-            }
-            if (!response.headWritten()) {
-                exchange.header(HttpHeaders.CONTENT_TYPE, "application/zip").prepareHeaders(200);
-                response.setChunked(true);
-            }
-            response.write(chunk).onComplete(sent -> sendResult.add(sent.succeeded()));
+    private static void onFailure(
+            HttpExchange exchange, Exception e, Function<String, Problem> problem) {
+        if (e instanceof IOException
+                && (exchange.isDone() || !exchange.request().response().headWritten())) {
+            exchange.sendProblem(problem.apply(String.valueOf(e.getMessage())));
+        } else {
+            exchange.handleFailure(e);
         }
     }
 }

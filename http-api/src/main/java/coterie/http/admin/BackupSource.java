@@ -42,6 +42,13 @@ public interface BackupSource {
 
     void backUp(Target target) throws IOException;
 
+    /**
+     * Starts this node's part of a cluster backup.
+     *
+     * @param id the attempt, which is the same on all nodes
+     */
+    PreparedBackup prepare(String id) throws IOException;
+
     Buckets buckets() throws IOException;
 
     RestoreConstraints restoreConstraints();

@@ -402,6 +402,19 @@ public final class Engine implements StorageEngine {
         }
     }
 
+    /**
+     * Makes the writer sync the updates that it has applied, and take no others until the pause is
+     * resumed or reaches its limit. Thread-safe.
+     *
+     * @param onPaused is called on the writer's thread, unless the pause ends first
+     */
+    public WritePause pauseWrites(long limitNanos, Consumer<ShardSnapshot> onPaused) {
+        WritePause pause = new WritePause(runtime, limitNanos, onPaused);
+        writer.replacePause(pause);
+        runtime.wakeWriter();
+        return pause;
+    }
+
     /** Starts flushing everything synced so far to the tables. Thread-safe. */
     public Flush flush() {
         flusher.addSnapshotRequests(1);
@@ -423,6 +436,11 @@ public final class Engine implements StorageEngine {
 
         public boolean isDone() {
             return flusher.flushedCommit() >= targetCommit && !flusher.isPartiallyFlushed();
+        }
+
+        /** The snapshot for a view that is opened once the flush is done. */
+        public ShardSnapshot snapshot() {
+            return new ShardSnapshot(tables, OverlayStack.EMPTY, null);
         }
 
         @Override

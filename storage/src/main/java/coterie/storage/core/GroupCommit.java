@@ -163,6 +163,11 @@ final class GroupCommit {
         }
     }
 
+    /** Returns the shard as of the last synced group. */
+    ShardSnapshot snapshot() {
+        return new ShardSnapshot(tables, buffers.snapshot(), dotSequence.state());
+    }
+
     void commitCleanShutdown() throws IOException {
         trees.commitAtShutdown(dotSequence.nextState(true, null));
     }

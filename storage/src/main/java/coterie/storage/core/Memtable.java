@@ -45,14 +45,27 @@ final class Memtable implements Overlay {
      */
     private final Map<ByteBuffer, StoredRecord> decodedRecords = new ConcurrentHashMap<>();
 
-    private final RowArena arena = new RowArena();
+    private final RowArena arena;
     private final PackedRows[] tables = new PackedRows[ShardTable.values().length];
     private volatile boolean isEmpty = true;
     private long overwrittenBytes;
     private long decodedBytes;
 
     Memtable(KeyedHash hash) {
+        arena = new RowArena();
         Arrays.setAll(tables, _ -> new PackedRows(arena, hash));
+    }
+
+    private Memtable(Memtable original) {
+        arena = original.arena;
+        Arrays.setAll(tables, table -> original.tables[table].snapshot());
+        decodedRecords.putAll(original.decodedRecords);
+        isEmpty = original.isEmpty;
+    }
+
+    /** Returns a read-only copy, which shares the rows. Writer thread only. */
+    Memtable snapshot() {
+        return new Memtable(this);
     }
 
     private PackedRows rows(ShardTable table) {
@@ -307,11 +320,16 @@ final class Memtable implements Overlay {
 
     /** Returns the estimated memory usage. Writer thread only. */
     long bytes() {
+        return arena.bytes() + decodedBytes + rowCount() * PackedRows.INDEX_BYTES_PER_ROW;
+    }
+
+    /** Returns the number of rows in all tables. */
+    long rowCount() {
         long rows = 0;
         for (PackedRows table : tables) {
             rows += table.size();
         }
-        return arena.bytes() + decodedBytes + rows * PackedRows.INDEX_BYTES_PER_ROW;
+        return rows;
     }
 
     /** Returns {@link #bytes} plus the overwritten values, which are still in the commit log. */

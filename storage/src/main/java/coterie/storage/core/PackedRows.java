@@ -39,6 +39,7 @@ final class PackedRows {
     /** The address of each key's first row, in insertion order. */
     private long[] insertionOrder = new long[INITIAL_SLOTS / 2];
 
+    private boolean isShared;
     private volatile int size;
     private volatile SortedKeyIndex sortedIndex;
 
@@ -46,6 +47,21 @@ final class PackedRows {
         this.arena = arena;
         this.hash = hash;
         this.sortedIndex = new SortedKeyIndex(arena);
+    }
+
+    /**
+     * Returns a copy that later writes do not change. The two share their rows, so from now on no
+     * row is overwritten in place. Only the writing thread may call it.
+     */
+    PackedRows snapshot() {
+        isShared = true;
+        PackedRows copy = new PackedRows(arena, hash);
+        copy.slots = slots.clone();
+        copy.hashes = hashes.clone();
+        copy.insertionOrder = insertionOrder.clone();
+        copy.sortedIndex = sortedIndex;
+        copy.size = size;
+        return copy;
     }
 
     /**
@@ -59,7 +75,7 @@ final class PackedRows {
         int keyHash = hash.of(key);
         int slot = slotOf(key, keyHash);
         long previousRow = slots[slot];
-        boolean fits = previousRow != RowArena.NONE && arena.fits(previousRow, value);
+        boolean fits = !isShared && previousRow != RowArena.NONE && arena.fits(previousRow, value);
         long row = fits ? previousRow : arena.add(key, value);
         long stamp = lock.writeLock();
         try {

@@ -35,23 +35,23 @@ public final class ShardCopy {
 
     private record Row(ShardTable table, ByteBuffer key, ByteBuffer value) {}
 
-    /** Writes all rows of an open view. */
-    public static void write(SortedTables.View view, OutputStream stream) throws IOException {
+    /** Writes all rows of a snapshot, whose view must be open. */
+    public static void write(ShardSnapshot snapshot, SortedTables.View view, OutputStream stream)
+            throws IOException {
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream));
         byte[] buffer = new byte[8_192];
         // Skip the Merkle trees, which a restored shard recomputes from its records.
         for (ShardTable table : EnumSet.complementOf(EnumSet.of(ShardTable.TREES))) {
-            try (SortedTables.Cursor cursor = view.cursor(table)) {
-                for (boolean found = cursor.seek(new byte[1]); found; found = cursor.next()) {
-                    ByteBuffer key = cursor.key();
-                    ByteBuffer value = cursor.value();
-                    out.writeByte(table.number());
-                    out.writeShort(key.remaining());
-                    copy(key, buffer, out);
-                    out.writeInt(value.remaining());
-                    copy(value, buffer, out);
-                }
-            }
+            snapshot.forEachRow(
+                    view,
+                    table,
+                    (key, value) -> {
+                        out.writeByte(table.number());
+                        out.writeShort(key.length);
+                        out.write(key);
+                        out.writeInt(value.remaining());
+                        copy(value, buffer, out);
+                    });
         }
         out.writeByte(END_MARKER);
         out.flush();
@@ -114,9 +114,15 @@ public final class ShardCopy {
 
     /** Fails if {@link #restore} would, without holding large values in memory. */
     public static void check(InputStream stream) throws IOException {
+        check(stream, () -> {});
+    }
+
+    /** Like {@link #check(InputStream)}, and reports each row. */
+    public static void check(InputStream stream, Runnable onRow) throws IOException {
         ShardCopyReader in = new ShardCopyReader(stream);
         try {
             while (in.next()) {
+                onRow.run();
                 if (in.table() == ShardTable.SHARD) {
                     var _ = restoredState(ByteBuffer.wrap(in.value()));
                 }

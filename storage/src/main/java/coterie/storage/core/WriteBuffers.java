@@ -150,6 +150,12 @@ public final class WriteBuffers {
         return memtable;
     }
 
+    /** Returns the synced overlays in a form that later groups do not change. */
+    OverlayStack snapshot() {
+        return (frozen == null ? OverlayStack.EMPTY : OverlayStack.EMPTY.withTop(frozen))
+                .withTop(active.snapshot());
+    }
+
     /** Called once the frozen memtable is completely in LMDB. */
     void discardFrozen() {
         frozen = null;

@@ -5,6 +5,7 @@ import coterie.storage.UpdateOutcome.Cause;
 import coterie.storage.core.UpdateQueue.Work;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,7 @@ public final class Writer {
     private final EngineRuntime runtime;
     private final LongAdder updates = new LongAdder();
     private final LongAdder commits = new LongAdder();
+    private final AtomicReference<@Nullable WritePause> pause = new AtomicReference<>();
     private volatile boolean failed;
     private volatile boolean terminated;
     private long unsyncedSinceNanos;
@@ -82,6 +84,10 @@ public final class Writer {
 
     /** Returns how long the writer can sleep unless it is woken, or 0 if it has work. */
     public long waitNanos() {
+        WritePause current = currentPause();
+        if (current != null) {
+            return current.isRequested() ? 0 : Math.min(current.nanosLeft(), flusher.waitNanos());
+        }
         if (queue.hasWork()) {
             return 0;
         }
@@ -104,7 +110,8 @@ public final class Writer {
      * call {@link #sync} next.
      */
     public boolean applyQueued() throws IOException {
-        dequeued = queue.takeBatch();
+        boolean isPausing = currentPause() != null;
+        dequeued = isPausing ? List.of() : queue.takeBatch();
         if (!dequeued.isEmpty()) {
             apply();
         } else if (diskSpace.isFull()
@@ -113,6 +120,7 @@ public final class Writer {
         }
         boolean isSyncDue =
                 !isAsync()
+                        || isPausing
                         || buffers.unsyncedBatch().bytes()
                                 >= Math.min(MAX_UNSYNCED_BYTES, settings.memtableBytes())
                         || nanosUntilSync() <= 0
@@ -288,6 +296,7 @@ public final class Writer {
         if (isAsync()) {
             // Keep the updates, which are already acknowledged, and retry after the sync interval.
             unsyncedSinceNanos = runtime.nanos();
+            replacePause(null);
         } else {
             buffers.discardUnsynced();
         }
@@ -298,8 +307,31 @@ public final class Writer {
      * acknowledged.
      */
     public void runMaintenance() throws IOException {
+        WritePause current = currentPause();
+        if (current != null && current.isRequested() && buffers.unsyncedBatch().isEmpty()) {
+            current.begin(groupCommit.snapshot());
+        }
         flusher.advance(dotSequence.state());
         trees.runQueuedTasks(queue, dotSequence.state().commitNumber(), buffers);
+    }
+
+    /** Ends any earlier pause. Thread-safe. */
+    void replacePause(@Nullable WritePause next) {
+        WritePause previous = pause.getAndSet(next);
+        if (previous != null) {
+            var _ = previous.resume();
+        }
+    }
+
+    /** Returns the pause that is requested or in progress, or null. */
+    private @Nullable WritePause currentPause() {
+        WritePause current = pause.get();
+        if (current != null && current.endIfDue()) {
+            // Its listener may refer to a snapshot, whose memory must be freed.
+            pause.compareAndSet(current, null);
+            return null;
+        }
+        return current;
     }
 
     /** Requests an immediate flush of the commit log to the tables. Thread-safe. */

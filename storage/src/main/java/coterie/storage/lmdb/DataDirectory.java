@@ -155,11 +155,11 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Takes a snapshot of the open shards. Callable from any thread, but only one snapshot may be
-     * open at a time.
+     * Prepares a snapshot of the open shards. Callable from any thread, but only one snapshot may
+     * be open at a time.
      */
-    public DirectorySnapshot snapshot() throws IOException {
-        return DirectorySnapshot.of(path, List.copyOf(shards));
+    public DirectorySnapshot prepareSnapshot() {
+        return DirectorySnapshot.prepare(path, List.copyOf(shards));
     }
 
     /**
