@@ -1,5 +1,7 @@
 package coterie.http;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.http.admin.BucketRoutes;
 import coterie.http.keys.ContextTokens;
 import coterie.http.keys.MapDocument;
@@ -8,6 +10,8 @@ import coterie.replication.api.BucketProperties;
 import coterie.ring.Key;
 import coterie.storage.version.Siblings;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** Builds the API's JSON documents for an export that reads backups instead of a cluster. */
 public final class ExportDocuments {
@@ -23,5 +27,14 @@ public final class ExportDocuments {
 
     public static Map<String, Object> properties(BucketProperties properties) {
         return BucketRoutes.document(properties);
+    }
+
+    /** The properties of each bucket, as the API returns them. */
+    public static SortedMap<String, JsonNode> allProperties(Map<String, BucketProperties> buckets) {
+        JsonMapper json = new JsonMapper();
+        SortedMap<String, JsonNode> documents = new TreeMap<>();
+        buckets.forEach((bucket, properties) ->
+                documents.put(bucket, json.valueToTree(properties(properties))));
+        return documents;
     }
 }

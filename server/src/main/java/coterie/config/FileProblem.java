@@ -7,6 +7,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
 
 /**
  * Describes why a file or directory could not be used. The JDK's exception messages often give only
@@ -15,6 +16,13 @@ import java.nio.file.NotDirectoryException;
 public final class FileProblem {
 
     private FileProblem() {}
+
+    /** Adds the file's name to a failure that lacks it, as that of a write to a full disk does. */
+    public static IOException naming(Path file, IOException failure) {
+        return failure instanceof FileSystemException
+                ? failure
+                : new IOException("cannot write to " + file + ": " + reason(failure), failure);
+    }
 
     /**
      * The reason for the failure, without the file name if the exception stores the two separately.

@@ -207,9 +207,12 @@ public record BackupFile(
         read(path, SHARD_PREFIX + shard, reader);
     }
 
-    /** Does not verify the entry's checksum. */
-    static InputStream openShard(ZipFile zip, int shard) throws IOException {
-        return zip.getInputStream(zip.getEntry(SHARD_PREFIX + shard));
+    ZipEntry shardEntry(ZipFile zip, int shard) throws IOException {
+        ZipEntry entry = zip.getEntry(SHARD_PREFIX + shard);
+        if (entry == null) {
+            throw incompleteBackupError(path, new IOException("it lacks " + SHARD_PREFIX + shard));
+        }
+        return entry;
     }
 
     private static byte[] readBytes(Path path, String name) throws IOException {

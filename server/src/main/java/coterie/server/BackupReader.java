@@ -1,65 +1,76 @@
 package coterie.server;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import coterie.dynamodb.store.Catalog;
+import coterie.dynamodb.store.StoredItem;
+import coterie.dynamodb.table.StorageKeys;
+import coterie.dynamodb.table.Table;
+import coterie.dynamodb.value.Item;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.strong.RegisterRowDecoder;
-import coterie.replication.strong.register.Intent;
-import coterie.replication.strong.register.PartitionState;
-import coterie.replication.strong.register.Register;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.strong.register.RegisterState;
-import coterie.replication.strong.register.Version;
 import coterie.replication.strong.transaction.TransactionRecordDecoder;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
+import coterie.server.BackupQuorums.Choice;
 import coterie.server.BackupRows.RowCopy;
+import coterie.storage.StoredRecord;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
-import coterie.storage.codec.RegisterRowCodec;
+import coterie.storage.lmdb.NativeCode;
 import coterie.storage.table.ShardTable;
 import coterie.storage.version.Content;
 import coterie.storage.version.DivergedException;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.Value;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the keys in the backups of a cluster, as the restored cluster would return them after
- * repair. Only hints and the outcomes of unfinished transactions are kept in memory.
+ * repair. It makes two passes, and its memory does not grow with the number of keys or hints.
  */
-public final class BackupReader {
+public final class BackupReader implements AutoCloseable {
 
     private final List<BackupFile> backups;
     private final ClusterMetadata metadata;
 
-    /** Values that have expired when the export starts are left out. */
-    private final long nowMillis = System.currentTimeMillis();
+    /** Values that had expired by then are left out. This machine's clock may be wrong. */
+    private final long clusterMillis;
 
-    private final Map<Key, Siblings> hints = new HashMap<>();
-    private final Set<Version> committedAttempts = new HashSet<>();
+    private final HintRuns hints;
+    private final BackupQuorums quorums;
+    private final BackupTransactions transactions;
+    private final Map<String, Table> tablesByBucket = new HashMap<>();
 
-    /**
-     * For each node, the state of the partition whose registers (the replicated states of strong
-     * keys) are being read.
-     */
-    private final Map<String, PartitionRow> partitions = new HashMap<>();
-
-    private record PartitionRow(short partition, @Nullable PartitionState state) {}
+    /** What is wrong with the copies of a key. */
+    public enum Defect {
+        /** A copy is corrupt, but the others suffice. */
+        CORRUPT_COPY,
+        /** All copies are corrupt, so the key is left out. */
+        NO_INTACT_COPY,
+        /**
+         * A strong key, or the transaction that holds it, has too few usable replicas. The newest
+         * value that was found is visited, but may be outdated.
+         */
+        TOO_FEW_REPLICAS
+    }
 
     /** Receives each key that has a value once, in no particular order. */
     public interface Visitor {
@@ -67,29 +78,113 @@ public final class BackupReader {
 
         void onStrongKey(Key key, String version, Content content) throws IOException;
 
-        /** Called for each DynamoDB table. The table's items are not visited. */
-        default void onTable(String name) {}
-
-        /**
-         * Called if a copy of the key is corrupt.
-         *
-         * @param isLost whether there is no intact copy
-         */
-        void onCorruptCopy(Key key, boolean isLost) throws IOException;
+        /** Called before the key is visited. */
+        void onDefect(String key, Defect defect);
     }
 
-    /** Fails unless all backups are complete and come from the same cluster and ring. */
-    public BackupReader(List<BackupFile> backups) throws IOException {
+    /** Also receives the items of DynamoDB tables, and their defects. */
+    public interface ItemVisitor extends Visitor {
+        void onItem(Table table, Item item) throws IOException;
+    }
+
+    private BackupReader(List<BackupFile> backups, Path work) throws IOException {
         this.backups = backups;
         this.metadata = Restore.newestBackup(backups).metadata();
+        this.clusterMillis =
+                backups.stream()
+                        .mapToLong(backup -> backup.manifest().clusterMillis())
+                        .filter(millis -> millis != 0)
+                        .min()
+                        .orElse(Value.NO_TIME);
+        this.hints = new HintRuns(work, metadata.membership().ring().partitioner());
+        this.quorums = new BackupQuorums(metadata, backups);
+        this.transactions = new BackupTransactions(quorums);
+    }
+
+    /** The number of bytes that {@link #open} and {@link #read} each report as their progress. */
+    public static long sizeBytes(List<BackupFile> backups) throws IOException {
+        long bytes = 0;
         for (BackupFile backup : backups) {
-            backup.check();
+            bytes += BackupRows.sizeBytes(backup);
         }
+        return bytes;
+    }
+
+    /**
+     * Makes the first pass. Fails unless all backups are complete and come from the same cluster
+     * and ring.
+     *
+     * @param work an existing directory with room for the hints
+     */
+    public static BackupReader open(List<BackupFile> backups, Path work, LongConsumer progress)
+            throws IOException {
+        BackupReader reader = new BackupReader(backups, work);
+        if (reader.metadata.supports(ClusterVersion.V0_4)) {
+            NativeCode.loadZstd(work);
+        }
+        try {
+            reader.scan(progress);
+            return reader;
+        } catch (IOException | RuntimeException e) {
+            reader.close();
+            // A corrupt file can cause any failure before its checksum is reached.
+            for (BackupFile backup : backups) {
+                backup.check();
+            }
+            throw e;
+        }
+    }
+
+    /** Collects what other keys depend on: hints, partition states, transactions and tables. */
+    private void scan(LongConsumer progress) throws IOException {
+        List<Choice> descriptions = new ArrayList<>();
+        try (BackupRows rows = new BackupRows(EnumSet.of(ShardTable.HINTS, ShardTable.REGISTERS))) {
+            for (BackupFile backup : backups) {
+                rows.add(backup, progress);
+            }
+            for (List<RowCopy> copies = rows.next(); !copies.isEmpty(); copies = rows.next()) {
+                if (copies.getFirst().cursor().table() == ShardTable.HINTS) {
+                    hints.add(copies);
+                } else if (isPartitionRow(copies)) {
+                    quorums.addPartition(copies);
+                } else {
+                    Key key = KeyCodec.decodeRecordKey(copies.getFirst().key());
+                    if (TransactionRecordDecoder.isRecord(key)) {
+                        transactions.addRecord(key, quorums.choose(key, copies));
+                    } else if (key.bucket().equals(Catalog.BUCKET)) {
+                        descriptions.add(quorums.choose(key, copies));
+                    }
+                }
+            }
+        } catch (MalformedException e) {
+            throw corruptKeyError(e);
+        }
+        for (Choice description : descriptions) {
+            RegisterState state = transactions.resolve(description).state();
+            Content content = state == null ? null : state.content();
+            Table table = content == null ? null : Table.decode(content.bytes());
+            if (table != null && !table.isDeleting()) {
+                tablesByBucket.put(StorageKeys.bucket(table.id()), table);
+            }
+        }
+    }
+
+    private static boolean isPartitionRow(List<RowCopy> copies) {
+        return copies.getFirst().cursor().key().length == Short.BYTES;
+    }
+
+    private static IOException corruptKeyError(MalformedException e) {
+        return new IOException("a backup contains a corrupt key: " + e.getMessage(), e);
     }
 
     /** The newest cluster metadata in the backups. */
     public ClusterMetadata metadata() {
         return metadata;
+    }
+
+    /** The DynamoDB tables in the order of their names, except those that are being deleted. */
+    public List<Table> tables() {
+        return tablesByBucket.values().stream().sorted(Comparator.comparing(Table::name)).toList();
     }
 
     /** The members that hold partitions and have no backup. */
@@ -103,8 +198,26 @@ public final class BackupReader {
         return missing;
     }
 
-    /** Counts the partitions that are in no backup, for keys with the given replica count. */
-    public long countMissingPartitions(int replicaCount) {
+    /** Describes each bucket, or class of buckets, that has partitions which are in no backup. */
+    public List<String> incompleteBuckets() {
+        Map<String, Integer> replicaCounts = new LinkedHashMap<>();
+        metadata.buckets().forEach((name, properties) -> replicaCounts.put(name, properties.n()));
+        replicaCounts.put("all without properties", BucketProperties.DEFAULT.n());
+        if (metadata.strong().isInUse()) {
+            replicaCounts.put("all with strong keys", metadata.strong().replicaCount());
+        }
+        Map<Integer, Long> missingByReplicaCount = new HashMap<>();
+        List<String> descriptions = new ArrayList<>();
+        replicaCounts.forEach((name, n) -> {
+            long missing = missingByReplicaCount.computeIfAbsent(n, this::countMissingPartitions);
+            if (missing > 0) {
+                descriptions.add(name + ": " + missing + " partitions");
+            }
+        });
+        return descriptions;
+    }
+
+    private long countMissingPartitions(int replicaCount) {
         Ring ring = metadata.membership().ring();
         Set<NodeId> missing = membersWithoutBackup();
         int n = Math.min(replicaCount, ring.nonStandbyCount());
@@ -114,194 +227,90 @@ public final class BackupReader {
                 .count();
     }
 
-    public void read(Visitor visitor) throws IOException {
-        try {
-            // First pass: hints and transaction decisions, which are stored after the rows that
-            // depend on them.
-            try (BackupRows rows = open(ShardTable.HINTS, ShardTable.REGISTERS)) {
-                for (List<RowCopy> copies = rows.next(); !copies.isEmpty(); copies = rows.next()) {
-                    if (copies.getFirst().cursor().table() == ShardTable.HINTS) {
-                        collectHint(copies, visitor);
-                    } else {
-                        collectCommitDecision(copies, visitor);
-                    }
-                }
+    /**
+     * The partitions whose strong keys may be missing or outdated, because too few replicas are
+     * usable. Each is given as its number, a colon and the reason.
+     */
+    public List<String> unconfirmedPartitions() {
+        return quorums.unconfirmedPartitions();
+    }
+
+    /** Makes the second pass. Call it at most once. */
+    public void read(Visitor visitor, LongConsumer progress) throws IOException {
+        try (BackupRows rows =
+                new BackupRows(EnumSet.of(ShardTable.RECORDS, ShardTable.REGISTERS))) {
+            for (BackupFile backup : backups) {
+                rows.add(backup, progress);
             }
-            try (BackupRows rows = open(ShardTable.RECORDS, ShardTable.REGISTERS)) {
-                for (List<RowCopy> copies = rows.next(); !copies.isEmpty(); copies = rows.next()) {
-                    if (copies.getFirst().cursor().table() == ShardTable.RECORDS) {
-                        readRecord(copies, visitor);
-                    } else {
-                        readRegister(copies, visitor);
-                    }
+            hints.mergeInto(rows);
+            for (List<RowCopy> copies = rows.next(); !copies.isEmpty(); copies = rows.next()) {
+                if (copies.getFirst().cursor().table() == ShardTable.RECORDS) {
+                    readRecord(KeyCodec.decodeRecordKey(copies.getFirst().key()), copies, visitor);
+                } else if (!isPartitionRow(copies)) {
+                    readRegister(KeyCodec.decodeRecordKey(copies.getFirst().key()), copies, visitor);
                 }
             }
         } catch (MalformedException e) {
-            throw new IOException("a backup contains a corrupt key: " + e.getMessage(), e);
-        }
-        for (Map.Entry<Key, Siblings> hint : hints.entrySet()) {
-            visit(hint.getKey(), hint.getValue(), visitor);
+            throw corruptKeyError(e);
         }
     }
 
-    private BackupRows open(ShardTable... tables) throws IOException {
-        BackupRows rows = new BackupRows(Set.of(tables));
-        try {
-            for (BackupFile backup : backups) {
-                rows.add(backup);
-            }
-            return rows;
-        } catch (IOException e) {
-            rows.close();
-            throw e;
-        }
-    }
-
-    private static ByteBuffer keyOf(List<RowCopy> copies) {
-        return ByteBuffer.wrap(copies.getFirst().cursor().key());
-    }
-
-    private void collectHint(List<RowCopy> copies, Visitor visitor)
-            throws IOException, MalformedException {
-        Key key = KeyCodec.decodeHintKey(keyOf(copies));
-        for (RowCopy copy : copies) {
-            try {
-                ByteBuffer value = ByteBuffer.wrap(copy.cursor().value());
-                hints.merge(key, HintCodec.decode(value).record().siblings(), Siblings::merge);
-            } catch (MalformedException | DivergedException _) {
-                visitor.onCorruptCopy(key, false);
-            }
-        }
-    }
-
-    private void readRecord(List<RowCopy> copies, Visitor visitor)
-            throws IOException, MalformedException {
-        Key key = KeyCodec.decodeRecordKey(keyOf(copies));
-        Siblings merged = hints.remove(key);
+    private void readRecord(Key key, List<RowCopy> copies, Visitor visitor) throws IOException {
+        Siblings merged = null;
         boolean hasCorruptCopy = false;
         for (RowCopy copy : copies) {
             try {
-                Siblings next =
-                        RecordCodec.decode(ByteBuffer.wrap(copy.cursor().value())).siblings();
-                merged = merged == null ? next : merged.merge(next);
+                StoredRecord next =
+                        copy.isHint()
+                                ? HintCodec.decode(copy.readValue()).record()
+                                : RecordCodec.decode(copy.readValue());
+                merged = merged == null ? next.siblings() : merged.merge(next.siblings());
             } catch (MalformedException | DivergedException _) {
                 hasCorruptCopy = true;
             }
         }
         if (hasCorruptCopy) {
-            visitor.onCorruptCopy(key, merged == null);
+            visitor.onDefect(
+                    key.toString(), merged == null ? Defect.NO_INTACT_COPY : Defect.CORRUPT_COPY);
         }
-        if (merged != null) {
-            visit(key, merged, visitor);
-        }
-    }
-
-    private void visit(Key key, Siblings siblings, Visitor visitor) throws IOException {
-        Siblings visible =
-                siblings.visibleAt(
-                        nowMillis,
-                        metadata.bucket(key.bucket()).conflict()
-                                == BucketProperties.Conflict.LAST_WRITE_WINS);
-        if (!visible.isAbsent()) {
+        boolean lastWriteWins =
+                metadata.bucket(key.bucket()).conflict()
+                        == BucketProperties.Conflict.LAST_WRITE_WINS;
+        Siblings visible = merged == null ? null : merged.visibleAt(clusterMillis, lastWriteWins);
+        if (visible != null && !visible.isAbsent()) {
             visitor.onOrdinaryKey(key, visible);
         }
     }
 
-    private void collectCommitDecision(List<RowCopy> copies, Visitor visitor)
-            throws IOException, MalformedException {
-        Key key = registerKey(copies);
-        RegisterState state =
-                key != null && TransactionRecordDecoder.isRecord(key)
-                        ? newestState(key, copies, visitor)
-                        : null;
-        Content record = state == null ? null : state.content();
-        Version attempt = record == null ? null : TransactionRecordDecoder.committedAttempt(record);
-        if (attempt != null) {
-            committedAttempts.add(attempt);
-        }
-    }
-
-    private void readRegister(List<RowCopy> copies, Visitor visitor)
-            throws IOException, MalformedException {
-        Key key = registerKey(copies);
-        if (key == null || (Key.isInternalBucket(key.bucket()) && !isTableDefinition(key))) {
+    /** Skips locks, receipts, index entries and the items of former tables, with their defects. */
+    private void readRegister(Key key, List<RowCopy> copies, Visitor visitor) throws IOException {
+        Table table = visitor instanceof ItemVisitor ? tablesByBucket.get(key.bucket()) : null;
+        boolean isInternal = Key.isInternalBucket(key.bucket());
+        if (isInternal && table == null && !key.bucket().equals(Catalog.BUCKET)) {
             return;
         }
-        RegisterState state = newestState(key, copies, visitor);
-        if (state != null) {
-            Intent intent = state.intent();
-            RegisterState resolved =
-                    state.withIntentResolved(
-                            intent != null && committedAttempts.contains(intent.attempt()));
-            Content content = resolved.content();
-            if (content != null && isTableDefinition(key)) {
-                visitor.onTable(new String(key.bytes(), UTF_8));
-            } else if (content != null && !content.isExpiredAt(nowMillis)) {
-                visitor.onStrongKey(key, String.valueOf(resolved.version()), content);
-            }
+        Choice choice = transactions.resolve(quorums.choose(key, copies));
+        Defect defect = choice.defect();
+        if (defect != null) {
+            visitor.onDefect(
+                    table == null ? key.toString() : key + " (an item of " + table.name() + ")",
+                    defect);
+        }
+        RegisterState state = choice.state();
+        Content content = state == null ? null : state.content();
+        if (state == null || content == null || content.isExpiredAt(clusterMillis)) {
+            return;
+        }
+        if (table != null && visitor instanceof ItemVisitor items) {
+            items.onItem(table, StoredItem.attributesOf(content));
+        } else if (!isInternal) {
+            visitor.onStrongKey(key, String.valueOf(state.version()), content);
         }
     }
 
-    private static boolean isTableDefinition(Key key) {
-        return key.bucket().equals(Catalog.BUCKET);
-    }
-
-    /**
-     * Returns the row's key. If the row holds a partition's state, which precedes that partition's
-     * registers, remembers the state and returns null.
-     */
-    private @Nullable Key registerKey(List<RowCopy> copies) throws IOException, MalformedException {
-        if (keyOf(copies).remaining() > Short.BYTES) {
-            return KeyCodec.decodeRecordKey(keyOf(copies));
-        }
-        for (RowCopy copy : copies) {
-            byte[] payload = decodePayload(copy);
-            if (payload != null) {
-                partitions.put(
-                        copy.node(),
-                        new PartitionRow(
-                                keyOf(copies).getShort(), RegisterRowDecoder.partition(payload)));
-            }
-        }
-        return null;
-    }
-
-    /** The state with the highest ballot, which a read by a quorum would choose. */
-    private @Nullable RegisterState newestState(Key key, List<RowCopy> copies, Visitor visitor)
-            throws IOException {
-        Register newest = null;
-        boolean hasCorruptCopy = false;
-        for (RowCopy copy : copies) {
-            PartitionRow partitionRow = partitions.get(copy.node());
-            byte[] payload = decodePayload(copy);
-            if (payload == null
-                    || partitionRow == null
-                    || partitionRow.partition() != keyOf(copies).getShort()) {
-                hasCorruptCopy = true;
-                continue;
-            }
-            PartitionState partition = partitionRow.state();
-            Register register =
-                    partition == null ? null : RegisterRowDecoder.register(payload, partition);
-            if (register != null && register.voteIntegrity() == Register.VoteIntegrity.CORRUPT) {
-                hasCorruptCopy = true;
-            } else if (register != null
-                    && (newest == null || register.ballot().isAbove(newest.ballot()))) {
-                newest = register;
-            }
-        }
-        if (hasCorruptCopy) {
-            visitor.onCorruptCopy(key, newest == null);
-        }
-        return newest == null ? null : newest.state();
-    }
-
-    /** Returns null if the row is corrupt. */
-    private static byte @Nullable [] decodePayload(RowCopy copy) throws IOException {
-        try {
-            return RegisterRowCodec.decode(ByteBuffer.wrap(copy.cursor().value()));
-        } catch (MalformedException _) {
-            return null;
-        }
+    /** Deletes the temporary files. */
+    @Override
+    public void close() throws IOException {
+        hints.close();
     }
 }

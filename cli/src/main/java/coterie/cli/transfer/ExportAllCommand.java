@@ -118,15 +118,16 @@ public final class ExportAllCommand implements Subcommand {
             for (Path file : StandardStream.spoolStandardInput(backups, copy)) {
                 files.add(BackupFile.open(file));
             }
-            BackupReader reader = new BackupReader(files);
-            if (!reader.membersWithoutBackup().isEmpty() && !allowsMissing) {
-                throw new ProblemException(
-                        "not-exported: there is no backup of "
-                                + reader.membersWithoutBackup()
-                                + "; add the files, or use --allow-missing");
+            try (BackupReader reader = BackupReader.open(files, directory, _ -> {})) {
+                if (!reader.membersWithoutBackup().isEmpty() && !allowsMissing) {
+                    throw new ProblemException(
+                            "not-exported: there is no backup of "
+                                    + reader.membersWithoutBackup()
+                                    + "; add the files, or use --allow-missing");
+                }
+                System.err.println(new BackupExport(directory, omissions).write(reader) + " keys");
+                return reader.metadata().credentials().size();
             }
-            System.err.println(new BackupExport(directory, omissions).write(reader) + " keys");
-            return reader.metadata().credentials().size();
         } finally {
             if (backups.contains(StandardStream.DASH)) {
                 Files.deleteIfExists(copy);

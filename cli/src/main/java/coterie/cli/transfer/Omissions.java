@@ -4,11 +4,13 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.SYNC;
 
+import coterie.config.FileProblem;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
@@ -24,11 +26,15 @@ final class Omissions {
                 false,
                 "members that were not read, so writes with too few other replicas are missing"),
         DELETED_KEY(false, "listed keys that had no value when they were read"),
-        TABLE(false, "DynamoDB tables, which only 'backup' saves"),
-        UNLISTED_TABLES(false, "failures to list DynamoDB tables, which only 'backup' saves"),
+        TABLE(false, "DynamoDB tables, which need 'backup-all'"),
+        UNLISTED_TABLES(false, "failures to list DynamoDB tables, which need 'backup-all'"),
         CORRUPT_COPY(false, "keys that were exported without a corrupt copy"),
         CORRUPT_KEY(true, "keys that are left out because all their copies are corrupt"),
-        INCOMPLETE_BUCKET(true, "buckets that lack keys because all their replicas are missing");
+        INCOMPLETE_BUCKET(true, "buckets that lack keys because all their replicas are missing"),
+        UNCONFIRMED_PARTITION(
+                true, "partitions that may lack strong keys because too few replicas are usable"),
+        UNCONFIRMED_KEY(
+                true, "strong keys that may be outdated because too few replicas are usable");
 
         private final boolean isDataLoss;
         private final String text;
@@ -45,6 +51,9 @@ final class Omissions {
 
     private static final int MAX_PRINTED_NAMES = 3;
 
+    /** Limits the unsaved entries, and the names that are remembered to detect repetitions. */
+    static final int MAX_ENTRIES_IN_MEMORY = 10_000;
+
     private final Path file;
     private final Set<String> unsaved = new LinkedHashSet<>();
 
@@ -54,6 +63,13 @@ final class Omissions {
 
     void add(Kind kind, Object item) {
         unsaved.add(kind.prefix() + item);
+        if (unsaved.size() >= MAX_ENTRIES_IN_MEMORY) {
+            try {
+                save();
+            } catch (IOException e) {
+                throw new UncheckedIOException(FileProblem.naming(file, e));
+            }
+        }
     }
 
     /**
@@ -73,27 +89,41 @@ final class Omissions {
 
     /** Prints the counts of all runs. Returns whether data is known to be missing. */
     boolean report() throws IOException {
-        List<String> lines = Files.exists(file) ? Files.readAllLines(file) : List.of();
+        if (!Files.exists(file)) {
+            return false;
+        }
         boolean hasLoss = false;
         for (Kind kind : Kind.values()) {
-            List<String> names =
-                    lines.stream()
-                            .filter(line -> line.startsWith(kind.prefix()))
-                            .map(line -> line.substring(kind.prefix().length()))
-                            .distinct()
-                            .toList();
-            if (!names.isEmpty()) {
-                hasLoss |= kind.isDataLoss;
-                System.err.println(
-                        "coterie: warning: %s: %s (%s)"
-                                .formatted(
-                                        kind.text,
-                                        names.size(),
-                                        names.size() > MAX_PRINTED_NAMES
-                                                ? "see " + file
-                                                : String.join(", ", names)));
-            }
+            hasLoss |= report(kind) && kind.isDataLoss;
         }
         return hasLoss;
+    }
+
+    /** Returns whether there are entries of this kind. A resumed run may have repeated some. */
+    private boolean report(Kind kind) throws IOException {
+        String prefix = kind.prefix();
+        Set<String> names = new LinkedHashSet<>();
+        long count = 0;
+        try (BufferedReader lines = Files.newBufferedReader(file)) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                if (line.startsWith(prefix) && !names.contains(line.substring(prefix.length()))) {
+                    count++;
+                    if (names.size() < MAX_ENTRIES_IN_MEMORY) {
+                        names.add(line.substring(prefix.length()));
+                    }
+                }
+            }
+        }
+        if (count > 0) {
+            System.err.println(
+                    "coterie: warning: %s: %s (%s)"
+                            .formatted(
+                                    kind.text,
+                                    count,
+                                    count > MAX_PRINTED_NAMES
+                                            ? "see " + file
+                                            : String.join(", ", names)));
+        }
+        return count > 0;
     }
 }

@@ -36,11 +36,19 @@ public record StoredItem(
             new StoredItem(Item.EMPTY, Map.of(), Value.NEVER, Condition.Always.ALWAYS);
 
     static StoredItem of(@Nullable Found found) {
-        if (found == null) {
-            return ABSENT;
-        }
+        return found == null
+                ? ABSENT
+                : decode(found.content(), new Condition.Unchanged(found.version()));
+    }
+
+    /** Decodes the attributes of a stored item, for readers outside a running node. */
+    public static Item attributesOf(Content content) {
+        return decode(content, Condition.Always.ALWAYS).item();
+    }
+
+    private static StoredItem decode(Content content, Condition unchanged) {
         try {
-            Input in = new Input(found.content().bytes());
+            Input in = new Input(content.bytes());
             int format = in.u8();
             if (format != FORMAT) {
                 throw new MalformedException("unknown format " + format);
@@ -52,8 +60,8 @@ public record StoredItem(
             return new StoredItem(
                     ItemCodec.decode(in),
                     indexEntryNonces,
-                    found.content().expiresAtMillis(),
-                    new Condition.Unchanged(found.version()));
+                    content.expiresAtMillis(),
+                    unchanged);
         } catch (MalformedException e) {
             throw new IllegalStateException("a stored item cannot be decoded", e);
         }

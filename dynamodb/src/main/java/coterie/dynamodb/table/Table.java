@@ -9,6 +9,8 @@ import coterie.ring.Key;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -146,6 +148,15 @@ public final class Table {
 
     @Nullable JsonNode option(String name) {
         return stored.get(name);
+    }
+
+    /** The {@link NoOpTableOptions} that are set, by their stored names. */
+    public SortedMap<String, JsonNode> options() {
+        SortedMap<String, JsonNode> options = new TreeMap<>();
+        for (String name : List.of(NoOpTableOptions.ENCRYPTION, NoOpTableOptions.RECOVERY)) {
+            stored.optional(name).ifPresent(option -> options.put(name, option));
+        }
+        return options;
     }
 
     public JsonNode tags() {

@@ -1,8 +1,10 @@
 package coterie.replication.strong;
 
+import coterie.replication.membership.metadata.RegisteredDisk;
 import coterie.replication.strong.register.Acceptor;
 import coterie.replication.strong.register.PartitionState;
 import coterie.replication.strong.register.Register;
+import coterie.ring.PartitionId;
 import coterie.storage.RegisterRow;
 import coterie.storage.Stamp;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +21,31 @@ public final class RegisterRowDecoder {
     public static @Nullable PartitionState partition(byte[] content) {
         StoredPartition stored = StoredPartition.decode(new RegisterRow.Present(content));
         return stored == null ? null : stored.state();
+    }
+
+    /**
+     * Whether a primary of the partition has lost none of its votes. A row that lags behind the
+     * epoch is judged as the node would advance it.
+     *
+     * @param content the partition row, or null if it is missing or corrupt
+     * @param disk the primary's registered disk, or null if it has none
+     */
+    public static boolean isComplete(
+            byte @Nullable [] content,
+            PartitionId partition,
+            long epoch,
+            @Nullable RegisteredDisk disk) {
+        StoredPartition stored =
+                content == null ? null : StoredPartition.decode(new RegisterRow.Present(content));
+        if (disk == null) {
+            // It has never voted, unless the row is newer than the metadata.
+            PartitionState state = stored == null ? null : stored.state();
+            return state == null || state.isComplete();
+        }
+        return stored != null
+                && stored.diskId() == disk.id()
+                && stored.stateIn(partition, epoch, PartitionState.ReplicaRole.CURRENT, disk)
+                        .isComplete();
     }
 
     /**

@@ -80,24 +80,27 @@ record StoredPartition(long diskId, @Nullable PartitionState state) {
         if (before == null || before.diskId != registeredDisk.id()) {
             return Optional.ofNullable(before);
         }
-        PartitionState state = before.state;
-        if (state == null) {
-            state =
-                    registeredDisk.replacedAt() == null
-                            ? PartitionState.initial(epoch, role)
-                            : PartitionState.initial(0, ReplicaRole.NONE);
-        }
         StoredPartition after =
                 new StoredPartition(
-                        before.diskId,
-                        state.advanceTo(
-                                epoch,
-                                role,
-                                registeredDisk.hasBeenPrimarySince(partition, state.epoch())));
+                        before.diskId, before.stateIn(partition, epoch, role, registeredDisk));
         if (!after.equals(before)) {
             after.writeTo(rows);
         }
         return Optional.of(after);
+    }
+
+    /** Returns the state that this row has in the epoch. The row must be on the registered disk. */
+    PartitionState stateIn(
+            PartitionId partition, long epoch, ReplicaRole role, RegisteredDisk registeredDisk) {
+        PartitionState start = state;
+        if (start == null) {
+            start =
+                    registeredDisk.replacedAt() == null
+                            ? PartitionState.initial(epoch, role)
+                            : PartitionState.initial(0, ReplicaRole.NONE);
+        }
+        return start.advanceTo(
+                epoch, role, registeredDisk.hasBeenPrimarySince(partition, start.epoch()));
     }
 
     private void writeTo(RegisterRows rows) {

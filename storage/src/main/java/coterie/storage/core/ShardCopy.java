@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  */
 public final class ShardCopy {
 
-    static final int END_MARKER = 255;
+    public static final int END_MARKER = 255;
 
     private ShardCopy() {}
 

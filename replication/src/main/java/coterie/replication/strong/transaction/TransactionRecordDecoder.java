@@ -1,5 +1,6 @@
 package coterie.replication.strong.transaction;
 
+import coterie.replication.strong.register.Intent;
 import coterie.replication.strong.register.Version;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
@@ -12,6 +13,11 @@ public final class TransactionRecordDecoder {
 
     public static boolean isRecord(Key key) {
         return key.bucket().equals(TransactionRecord.BUCKET);
+    }
+
+    /** The key of the record that decides the intent. */
+    public static Key recordOf(Intent intent) {
+        return TransactionRecord.keyOf(intent.id());
     }
 
     /** The attempt whose remaining intents count as committed, or null if there is none. */
