@@ -1,0 +1,159 @@
+package coterie.cli.backup;
+
+import coterie.cli.api.ProblemException;
+import coterie.cli.backup.BackupManifest.DataFile;
+import coterie.cli.backup.BackupManifest.Kind;
+import coterie.cli.backup.BackupManifest.TableDefinition;
+import coterie.cli.records.ExportLine;
+import coterie.dynamodb.table.Table;
+import coterie.dynamodb.value.DynamoJson;
+import coterie.dynamodb.value.Item;
+import coterie.http.ExportDocuments;
+import coterie.http.keys.ObjectDocument;
+import coterie.ring.ClusterId;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.server.BackupFile;
+import coterie.server.BackupReader;
+import coterie.storage.version.Content;
+import coterie.storage.version.Siblings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Merges the backups of a cluster's nodes into one logical copy, and stores it. */
+final class BackupWriter implements BackupReader.ItemVisitor {
+
+    private static final int MAX_PRINTED_NAMES = 3;
+
+    private final BackupUpload upload;
+    private long corruptCopyCount;
+
+    BackupWriter(BackupUpload upload) {
+        this.upload = upload;
+    }
+
+    /**
+     * Stores the files under the id, and then the manifest. A failure deletes the stored files, as
+     * far as the store allows.
+     *
+     * @param work a directory for temporary files, which is left as it was found
+     * @throws ProblemException if the copy would be incomplete
+     */
+    static BackupManifest write(
+            String id, List<BackupFile> nodeBackups, BackupStore store, Path work)
+            throws IOException {
+        long bytes = BackupReader.sizeBytes(nodeBackups);
+        Files.createDirectories(work);
+        Progress checking = new Progress("checking the node backups", bytes);
+        try (BackupReader reader = BackupReader.open(nodeBackups, work, checking::add);
+                BackupUpload upload = new BackupUpload(id, store, work, BackupUpload.FILE_BYTES)) {
+            requireNone(
+                    reader.incompleteBuckets(),
+                    "buckets have partitions that only the missing members "
+                            + reader.membersWithoutBackup()
+                            + " store");
+            requireNone(
+                    reader.unconfirmedPartitions().stream()
+                            .map(partition -> "partition " + partition)
+                            .toList(),
+                    "strong keys have too few usable replicas");
+            BackupWriter writer = new BackupWriter(upload);
+            reader.read(writer, new Progress("merging the node backups", bytes)::add);
+            if (writer.corruptCopyCount > MAX_PRINTED_NAMES) {
+                System.err.println(
+                        "coterie: warning: keys with a corrupt copy: " + writer.corruptCopyCount);
+            }
+            BackupManifest manifest = manifest(id, nodeBackups, reader, upload.finishFiles());
+            upload.commit(manifest.toJson());
+            return manifest;
+        }
+    }
+
+    private static void requireNone(List<String> offenders, String problem) {
+        if (!offenders.isEmpty()) {
+            int printed = Math.min(offenders.size(), MAX_PRINTED_NAMES);
+            throw new ProblemException(
+                    "incomplete: %s (%s%s)"
+                            .formatted(
+                                    problem,
+                                    String.join("; ", offenders.subList(0, printed)),
+                                    offenders.size() > printed
+                                            ? "; and " + (offenders.size() - printed) + " more"
+                                            : ""));
+        }
+    }
+
+    private static BackupManifest manifest(
+            String id, List<BackupFile> nodeBackups, BackupReader reader, List<DataFile> files) {
+        SortedMap<String, TableDefinition> tables = new TreeMap<>();
+        for (Table table : reader.tables()) {
+            tables.put(
+                    table.name(),
+                    new TableDefinition(
+                            table.description(),
+                            table.timeToLiveAttribute(),
+                            table.tags(),
+                            table.options()));
+        }
+        long takenAtMillis =
+                nodeBackups.stream()
+                        .mapToLong(backup -> backup.manifest().takenAtMillis())
+                        .min()
+                        .orElseThrow();
+        ClusterId cluster = reader.metadata().id();
+        return new BackupManifest(
+                BackupManifest.FORMAT,
+                id,
+                cluster == null ? nodeBackups.getFirst().manifest().founded() : cluster.value(),
+                Instant.ofEpochMilli(takenAtMillis).toString(),
+                reader.membersWithoutBackup().stream().map(NodeId::value).toList(),
+                ExportDocuments.allProperties(reader.metadata().buckets()),
+                tables,
+                files);
+    }
+
+    @Override
+    public void onOrdinaryKey(Key key, Siblings siblings) throws IOException {
+        byte[] document = ExportDocuments.objectDocument(key, siblings);
+        upload.add(Kind.ORDINARY, key.bucket(), ExportLine.fromDocument(document));
+    }
+
+    @Override
+    public void onStrongKey(Key key, String version, Content content) throws IOException {
+        byte[] document = ObjectDocument.toJson(key, version, content);
+        upload.add(Kind.STRONG, key.bucket(), ExportLine.fromDocument(document));
+    }
+
+    @Override
+    public void onItem(Table table, Item item) throws IOException {
+        upload.add(
+                Kind.TABLE, table.name(), DynamoJson.bytes(DynamoJson.object().putPOJO("Item", item)));
+    }
+
+    @Override
+    public void onDefect(String key, BackupReader.Defect defect) {
+        switch (defect) {
+            case NO_INTACT_COPY ->
+                    throw new ProblemException("incomplete: all copies of " + key + " are corrupt");
+            case TOO_FEW_REPLICAS ->
+                    throw new ProblemException(
+                            "incomplete: the strong key "
+                                    + key
+                                    + ", or the transaction that holds it, has too few intact"
+                                    + " replicas");
+            case CORRUPT_COPY -> {
+                if (++corruptCopyCount <= MAX_PRINTED_NAMES) {
+                    System.err.println(
+                            "coterie: warning: a copy of "
+                                    + key
+                                    + " is corrupt, so the other replicas were used");
+                }
+            }
+        }
+    }
+}
