@@ -1,0 +1,174 @@
+package coterie.cli.backup;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
+import coterie.cli.transfer.BackupDownload;
+import coterie.config.FileProblem;
+import coterie.http.admin.PreparedBackup.Status;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.BiFunction;
+
+/**
+ * One attempt to take the backups of all members at one instant.
+ *
+ * <p>No member is resumed before all have paused, and each confirms that it was still paused when
+ * it was resumed. So there was a moment at which all were paused, and the backups show what a power
+ * failure at that moment would have left.
+ */
+final class ClusterSnapshot implements AutoCloseable {
+
+    /** A node ends its pause long before this, so a later response is useless. */
+    private static final Duration PAUSE_TIMEOUT = Duration.ofSeconds(2);
+
+    private final String id = UUID.randomUUID().toString();
+    private final SortedMap<String, ApiClient> members;
+    private final long epoch;
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private long rows;
+    private boolean isDownloaded;
+
+    /** Thrown for a failure that a new attempt may avoid. */
+    static final class FailedAttemptException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        FailedAttemptException(String message) {
+            super(message);
+        }
+    }
+
+    /**
+     * @param members a client for each participant, by its id
+     * @param epoch the epoch in which these are the members
+     */
+    ClusterSnapshot(SortedMap<String, ApiClient> members, long epoch) {
+        this.members = members;
+        this.epoch = epoch;
+    }
+
+    /** Returns about how long writes were paused. */
+    Duration take() throws FailedAttemptException {
+        SortedMap<String, ApiClient> impatient = new TreeMap<>(members);
+        impatient.replaceAll((_, client) -> client.withTimeout(PAUSE_TIMEOUT));
+        var _ = step(members, "prepare");
+        long startNanos = System.nanoTime();
+        var _ = step(impatient, "pause");
+        rows = step(impatient, "resume").stream().mapToLong(Status::rows).sum();
+        return Duration.ofNanos(System.nanoTime() - startNanos);
+    }
+
+    private List<Status> step(SortedMap<String, ApiClient> clients, String name)
+            throws FailedAttemptException {
+        return onAll(
+                clients,
+                (member, client) -> {
+                    Status status =
+                            client.request("POST", path() + "/" + name, Map.of(), null)
+                                    .as(Status.class);
+                    if (!member.equals(status.node()) || status.epoch() != epoch) {
+                        throw new ProblemException(
+                                "expected %s in epoch %s, but %s responded in epoch %s"
+                                        .formatted(member, epoch, status.node(), status.epoch()));
+                    }
+                    return status;
+                });
+    }
+
+    /**
+     * Downloads and verifies the backups.
+     *
+     * @throws IOException if a file cannot be written
+     */
+    List<Path> download(Path directory) throws FailedAttemptException, IOException {
+        Progress progress = new Progress("downloading " + members.size() + " node backups", rows);
+        try {
+            List<Path> files =
+                    onAll(
+                            members,
+                            (member, client) ->
+                                    download(client, directory.resolve(member + ".zip"), progress));
+            isDownloaded = true;
+            return files;
+        } catch (UncheckedIOException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private Path download(ApiClient client, Path file, Progress progress) {
+        try (OutputStream out = new WorkFileOutput(file);
+                InputStream in = client.download(path());
+                BackupDownload download = new BackupDownload(in, out)) {
+            var _ = download.copyAndVerify(() -> progress.add(1));
+            return file;
+        } catch (IOException e) {
+            throw new UnreachableException(FileProblem.reason(e), e);
+        }
+    }
+
+    /** Runs the request for all members at once, and returns when all have ended. */
+    private <T> List<T> onAll(
+            SortedMap<String, ApiClient> clients, BiFunction<String, ApiClient, T> request)
+            throws FailedAttemptException {
+        SortedMap<String, CompletableFuture<T>> running = new TreeMap<>();
+        clients.forEach((member, client) ->
+                running.put(
+                        member,
+                        CompletableFuture.supplyAsync(
+                                () -> request.apply(member, client), threads)));
+        List<T> results = new ArrayList<>();
+        List<String> failures = new ArrayList<>();
+        for (Map.Entry<String, CompletableFuture<T>> member : running.entrySet()) {
+            try {
+                results.add(member.getValue().join());
+            } catch (CompletionException e) {
+                switch (e.getCause()) {
+                    case ProblemException problem when problem.isAccessDenied() -> throw problem;
+                    case ProblemException _, UnreachableException _ ->
+                            failures.add(member.getKey() + ": " + e.getCause().getMessage());
+                    case RuntimeException other -> throw other;
+                    case null, default -> throw e;
+                }
+            }
+        }
+        if (!failures.isEmpty()) {
+            throw new FailedAttemptException(String.join("; ", failures));
+        }
+        return results;
+    }
+
+    private String path() {
+        return "/v1/node/backups/" + id;
+    }
+
+    /** After a failure, resumes the members and releases their snapshots before they time out. */
+    @Override
+    public void close() {
+        try (threads) {
+            if (!isDownloaded) {
+                var _ =
+                        onAll(
+                                members,
+                                (_, client) ->
+                                        client.withTimeout(PAUSE_TIMEOUT)
+                                                .request("DELETE", path(), Map.of(), null));
+            }
+        } catch (FailedAttemptException _) {
+            // A member that cannot be reached cancels the attempt by itself.
+        }
+    }
+}
