@@ -390,7 +390,15 @@ public final class ApiClient {
         int n = properties.path("n").asInt();
         int w = quorumSize(properties.path("w"), n);
         if (quorumSize(properties.path("r"), n) + w > n) {
-            return properties.path("r").asText();
+            // A node caps the bucket's r at the number of members, but rejects such a header.
+            int r = properties.path("r").asInt();
+            return r > 1
+                            && r
+                                    > status().members().stream()
+                                            .filter(member -> member.partitions() > 0)
+                                            .count()
+                    ? "all"
+                    : properties.path("r").asText();
         }
         // Unlike a number, "quorum" and "all" are also valid when the cluster has fewer than N
         // members.
