@@ -39,6 +39,7 @@ final class HelpText {
                             "lock"),
                     new Group(
                             "Import, export and back up",
+                            "restore-all",
                             "import",
                             "export",
                             "import-all",

@@ -10,6 +10,7 @@ import coterie.cli.admin.TokenCommand;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
+import coterie.cli.backup.RestoreAllCommand;
 import coterie.cli.command.BuildVersion;
 import coterie.cli.command.ExitStatus;
 import coterie.cli.command.Subcommand;
@@ -175,6 +176,7 @@ public final class Main implements Runnable {
                         new ImportCommand(),
                         new ExportAllCommand(),
                         new ImportAllCommand(),
+                        new RestoreAllCommand(),
                         new BackupCommand(),
                         new RestoreCommand(),
                         new TransactionCommand(),

@@ -47,8 +47,8 @@ final class BatchImport {
      * Stores lines of different keys.
      *
      * @param writeContexts the contexts of earlier writes, by path
-     * @return the lines that must be stored one by one: strong keys, siblings, maps, and all that
-     *     were rejected
+     * @return the lines that must be stored one by one: strong keys, siblings, maps, keys in which
+     *     a restore finds another value, and all that were rejected
      */
     List<PendingLine> store(List<PendingLine> group, Map<String, String> writeContexts) {
         List<PendingLine> batchable =
@@ -96,7 +96,7 @@ final class BatchImport {
                             target, current.status(), current.line(), line.line().siblings())) {
                         handled.add(line.recordIndex());
                         listener.onDone(line, false);
-                    } else {
+                    } else if (!target.isRestore() || !current.isFound()) {
                         ExportLine.ImportValue value = line.line().siblings().getFirst();
                         changed.add(line);
                         writes.add(

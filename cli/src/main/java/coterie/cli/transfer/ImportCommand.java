@@ -1,24 +1,17 @@
 package coterie.cli.transfer;
 
 import coterie.cli.api.DynamoClient;
-import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.StrongOptions;
-import coterie.cli.records.LookaheadReader;
-import coterie.cli.records.RecordReader;
 import coterie.config.FileProblem;
-import java.io.CharConversionException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -106,22 +99,6 @@ public final class ImportCommand implements Subcommand {
     private final AtomicLong expired = new AtomicLong();
     private final AtomicLong rejected = new AtomicLong();
     private final AtomicLong progress = new AtomicLong();
-    private final AtomicReference<@Nullable LineFailure> failure = new AtomicReference<>();
-
-    /**
-     * A line that could not be stored.
-     *
-     * @param recordIndex its position among the records of the file
-     */
-    private record LineFailure(long recordIndex, RuntimeException cause) {
-
-        static @Nullable LineFailure first(
-                @Nullable LineFailure left, @Nullable LineFailure right) {
-            return left == null || (right != null && right.recordIndex < left.recordIndex)
-                    ? right
-                    : left;
-        }
-    }
 
     public ImportCommand() {}
 
@@ -193,133 +170,20 @@ public final class ImportCommand implements Subcommand {
 
     /** Stores all lines, and returns the exit status. */
     public int importFrom(InputStream in, ImportedLine.Target target) throws IOException {
-        BatchImport batches = new BatchImport(target, new OutcomeCounter());
-        try (LineWriters writers =
-                new LineWriters(
-                        (group, writeContexts) -> store(target, batches, group, writeContexts))) {
-            storeAll(in, writers);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        if (Thread.interrupted()) {
-            // After an interrupt, the writers discard their queued lines, so the import is
-            // incomplete.
-            recordFailure(Long.MAX_VALUE, interrupted());
-        }
-        LineFailure failed = failure.get();
+        BucketImport lines =
+                new BucketImport(target, keyField, skipsRejectedLines, new OutcomeCounter());
+        lines.storeAll(in, file);
         System.err.println(summary());
-        if (failed != null) {
-            throw failed.cause();
-        }
+        lines.requireNoFailure();
         return rejected.get() == 0 ? 0 : 1;
     }
 
-    /** Lines are parsed in order, so that the first invalid one is reported. */
-    private void storeAll(InputStream in, LineWriters writers)
-            throws IOException, InterruptedException {
-        long recordIndex = 0;
-        try {
-            RecordReader records = RecordReader.of(new LookaheadReader(in), keyField);
-            while (failure.get() == null) {
-                recordIndex++;
-                RecordReader.InputRecord record = next(records, recordIndex);
-                if (record == null) {
-                    return;
-                }
-                store(record, recordIndex, writers);
-            }
-        } catch (ProblemException e) {
-            recordFailure(recordIndex, e);
-        } catch (CharConversionException e) {
-            ProblemException problem = new ProblemException("bad-line: " + e.getMessage());
-            problem.initCause(e);
-            recordFailure(recordIndex, problem);
-        }
-    }
-
-    /**
-     * Returns the next record, or null at the end. With {@code --continue}, skips unparsable
-     * records.
-     */
-    private RecordReader.@Nullable InputRecord next(RecordReader records, long recordIndex)
-            throws IOException {
-        while (true) {
-            try {
-                return records.next();
-            } catch (ProblemException e) {
-                if (!skipsRejectedLines) {
-                    throw e;
-                }
-                onRejectedLine(
-                        recordIndex,
-                        e,
-                        "; skipped to the end of line " + records.skipInvalidRecord());
-            }
-        }
-    }
-
-    private void store(RecordReader.InputRecord record, long recordIndex, LineWriters writers)
-            throws InterruptedException {
-        try {
-            ImportedLine line = ImportedLine.read(record.json(), record.line(), keyField);
-            writers.add(new LineWriters.PendingLine(line, recordIndex));
-        } catch (ProblemException e) {
-            onRejectedLine(recordIndex, e, "");
-        }
-    }
-
-    private void onRejectedLine(long recordIndex, ProblemException problem, String suffix) {
-        if (skipsRejectedLines && problem.isNonRetryable() && !problem.isAccessDenied()) {
-            rejected.incrementAndGet();
-            System.err.println("refused " + problem.getMessage() + suffix);
-        } else {
-            recordFailure(recordIndex, problem);
-        }
-    }
-
-    private void recordFailure(long recordIndex, RuntimeException cause) {
-        failure.accumulateAndGet(new LineFailure(recordIndex, cause), LineFailure::first);
-    }
-
-    /**
-     * Lines before a failed one are still stored, so that the earliest failure is the one reported.
-     */
-    private boolean shouldStore(long recordIndex) {
-        LineFailure failed = failure.get();
-        return failed == null || recordIndex < failed.recordIndex();
-    }
-
-    private void store(
-            ImportedLine.Target target,
-            BatchImport batches,
-            List<LineWriters.PendingLine> group,
-            Map<String, String> writeContexts) {
-        OutcomeCounter outcomes = new OutcomeCounter();
-        List<LineWriters.PendingLine> remaining =
-                group.stream().filter(pending -> shouldStore(pending.recordIndex())).toList();
-        try {
-            remaining = batches.store(remaining, writeContexts);
-        } catch (RuntimeException e) {
-            outcomes.onFailure(remaining.getFirst(), e);
-        }
-        for (LineWriters.PendingLine pending : remaining) {
-            try {
-                if (shouldStore(pending.recordIndex())) {
-                    outcomes.onDone(pending, pending.line().store(target, writeContexts));
-                }
-            } catch (RuntimeException e) {
-                outcomes.onFailure(pending, e);
-            }
-        }
-    }
-
     /** Counts the outcome of each line. */
-    private final class OutcomeCounter implements BatchImport.OutcomeListener {
+    private final class OutcomeCounter implements BucketImport.Listener {
 
         @Override
-        public void onDone(LineWriters.PendingLine pending, boolean wasWritten) {
-            (pending.line().hasExpired() ? expired : wasWritten ? stored : unchanged)
-                    .incrementAndGet();
+        public void onDone(ImportedLine line, boolean wasWritten) {
+            (line.hasExpired() ? expired : wasWritten ? stored : unchanged).incrementAndGet();
             long done = progress.incrementAndGet();
             if (done % PROGRESS_LINES == 0) {
                 System.err.println("imported " + done + " so far");
@@ -327,25 +191,10 @@ public final class ImportCommand implements Subcommand {
         }
 
         @Override
-        public void onFailure(LineWriters.PendingLine pending, RuntimeException cause) {
-            long number = pending.line().lineNumber();
-            switch (cause) {
-                case ProblemException e ->
-                        onRejectedLine(pending.recordIndex(), e.atLine(number), "");
-                case UnreachableException e ->
-                        ImportCommand.this.recordFailure(
-                                pending.recordIndex(),
-                                Thread.currentThread().isInterrupted()
-                                        ? interrupted()
-                                        : new UnreachableException(
-                                                e.getMessage() + " (line " + number + ")", e));
-                default -> ImportCommand.this.recordFailure(pending.recordIndex(), cause);
-            }
+        public void onRejected(@Nullable ImportedLine line, String reason) {
+            rejected.incrementAndGet();
+            System.err.println("refused " + reason);
         }
-    }
-
-    private ProblemException interrupted() {
-        return new ProblemException("interrupted: not all lines of " + file + " were stored");
     }
 
     private String summary() {

@@ -40,6 +40,7 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
      *
      * @param readHeaders the headers of each read
      * @param writeHeaders the headers of each write
+     * @param isRestore whether a key that has another value is rejected instead of overwritten
      * @param properties the bucket's properties, once a line has needed them
      */
     public record Target(
@@ -48,6 +49,7 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
             String bucket,
             Map<String, String> readHeaders,
             Map<String, String> writeHeaders,
+            boolean isRestore,
             AtomicReference<@Nullable JsonNode> properties) {
 
         public Target(
@@ -56,7 +58,28 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
                 String bucket,
                 Map<String, String> readHeaders,
                 Map<String, String> writeHeaders) {
-            this(client, space, bucket, readHeaders, writeHeaders, new AtomicReference<>());
+            this(client, space, bucket, readHeaders, writeHeaders, false, new AtomicReference<>());
+        }
+
+        /** Returns a target in which no value is overwritten. */
+        public static Target forRestore(
+                ApiClient client,
+                KeySpacePath space,
+                String bucket,
+                Map<String, String> headers,
+                JsonNode properties) {
+            Map<String, String> writeHeaders = new LinkedHashMap<>(headers);
+            if (space == KeySpacePath.STRONG) {
+                writeHeaders.put("If-None-Match", "*");
+            }
+            return new Target(
+                    client,
+                    space,
+                    bucket,
+                    headers,
+                    writeHeaders,
+                    true,
+                    new AtomicReference<>(properties));
         }
 
         /**
@@ -127,9 +150,29 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
      * @param keyField the key field of a plain JSON object, or null if lines are object documents
      * @throws ProblemException with the line number, if the line is invalid
      */
-    static ImportedLine read(byte[] bytes, long lineNumber, @Nullable String keyField) {
+    public static ImportedLine read(byte[] bytes, long lineNumber, @Nullable String keyField) {
         LineParser parser = new LineParser(bytes, lineNumber);
         return keyField == null ? parser.parseDocument() : parser.parsePlainObject(keyField);
+    }
+
+    /**
+     * Runs the checks of {@link #store} that need no cluster.
+     *
+     * @throws ProblemException if the line cannot be stored in this key space
+     */
+    public void requireValidIn(KeySpacePath space) {
+        if (space == KeySpacePath.STRONG && siblings.size() != 1) {
+            throw new ProblemException(
+                    "bad-line: there are " + siblings.size() + " values, but a strong key has one");
+        }
+        if (space == KeySpacePath.ORDINARY && siblings.size() == 1 && hasMap()) {
+            var _ = new MapImport(siblings.getFirst());
+        }
+    }
+
+    /** Whether a map and a plain value were written to the key concurrently. */
+    public boolean hasMapBesideSiblings() {
+        return hasMap() && siblings.size() > 1;
     }
 
     int keyHash() {
@@ -159,6 +202,10 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
             return storeStrong(target, path);
         }
         ApiClient.ApiResponse current = target.read(path, writeContexts.get(path));
+        if (target.isRestore() && hasMapBesideSiblings() && target.lastWriteWins()) {
+            throw new ProblemException(
+                    "bad-line: a last-write-wins bucket cannot be given a map beside other siblings");
+        }
         List<ExportLine.ImportValue> values = valuesFor(target);
         if (isAlreadyStored(target, current.status(), current.body(), values)) {
             return false;
@@ -166,7 +213,15 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
         String replacedContext = current.context();
         List<ExportLine.ImportValue> existing =
                 current.status() == 404 ? List.of() : valuesOf(current.body());
-        if (hasMap() && siblings.size() > 1) {
+        if (target.isRestore()) {
+            requireNoOtherValue(existing);
+            // No request adds a map to plain siblings. A plain value of the map's type reads the
+            // same.
+            replace(target, path, existing, values, replacedContext, writeContexts);
+            mergeDuplicates(target, writeContexts);
+            return true;
+        }
+        if (hasMapBesideSiblings()) {
             throw new ProblemException(
                     "bad-line: a map cannot be imported beside other siblings; keep only one of them");
         }
@@ -194,6 +249,29 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
         return true;
     }
 
+    /** Accepts what an interrupted {@link #store} of this line may have left. */
+    private void requireNoOtherValue(List<ExportLine.ImportValue> existing) {
+        boolean mayHavePartialMap =
+                siblings.size() == 1
+                        && hasMap()
+                        && new MapImport(siblings.getFirst()).needsSeveralUpdates();
+        for (ExportLine.ImportValue stored : existing) {
+            if (stored.bytes() != null
+                    && !hasValue(stored)
+                    && !(mayHavePartialMap && MapImport.isMap(stored))) {
+                throw otherValueError();
+            }
+        }
+    }
+
+    private boolean hasValue(ExportLine.ImportValue stored) {
+        return siblings.stream().anyMatch(value -> stored.isUnchangedByWriting(value, () -> false));
+    }
+
+    private static ProblemException otherValueError() {
+        return new ProblemException("conflict: the key has another value, which was kept");
+    }
+
     /**
      * Merges the identical siblings that overlapping imports create. Both imports may try this, so
      * the pauses are random. A key with any other value is left unchanged.
@@ -219,12 +297,7 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
     private boolean hasDuplicates(ApiClient.ApiResponse current) {
         List<ExportLine.ImportValue> existing =
                 current.status() == 404 ? List.of() : valuesOf(current.body());
-        return existing.size() > siblings.size()
-                && existing.stream()
-                        .allMatch(stored ->
-                                siblings.stream()
-                                        .anyMatch(value ->
-                                                stored.isUnchangedByWriting(value, () -> false)));
+        return existing.size() > siblings.size() && existing.stream().allMatch(this::hasValue);
     }
 
     private static void replace(
@@ -266,20 +339,41 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
 
     /** A strong key has one value and no context, so a write simply overwrites it. */
     private boolean storeStrong(Target target, String path) {
-        if (siblings.size() != 1) {
-            throw new ProblemException(
-                    "bad-line: there are " + siblings.size() + " values, but a strong key has one");
-        }
+        requireValidIn(KeySpacePath.STRONG);
         ExportLine.ImportValue value = siblings.getFirst();
-        ApiClient.ApiResponse current =
-                target.client()
-                        .request("GET", path, target.readHeaders(), null)
-                        .requireSuccessOrNotFound();
-        if (StrongKeyExport.toImportValue(current).isUnchangedByWriting(value, target::hasTtl)) {
+        if (target.isRestore()) {
+            return createStrong(target, path, value);
+        }
+        if (readStrong(target, path).isUnchangedByWriting(value, target::hasTtl)) {
             return false;
         }
         target.write(path, value, null);
         return true;
+    }
+
+    /** The write is conditional, so only a key that exists has to be read. */
+    private boolean createStrong(Target target, String path, ExportLine.ImportValue value) {
+        try {
+            target.write(path, value, null);
+            return true;
+        } catch (ProblemException e) {
+            if (!e.hasCode("precondition-failed")) {
+                throw e;
+            }
+        }
+        ExportLine.ImportValue stored = readStrong(target, path);
+        boolean hasJustExpired = stored.bytes() == null && value.expires();
+        if (!hasValue(stored) && !hasJustExpired) {
+            throw otherValueError();
+        }
+        return false;
+    }
+
+    private static ExportLine.ImportValue readStrong(Target target, String path) {
+        return StrongKeyExport.toImportValue(
+                target.client()
+                        .request("GET", path, target.readHeaders(), null)
+                        .requireSuccessOrNotFound());
     }
 
     /**

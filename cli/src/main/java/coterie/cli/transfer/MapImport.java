@@ -114,6 +114,10 @@ public final class MapImport {
         }
     }
 
+    boolean needsSeveralUpdates() {
+        return counters.values().stream().anyMatch(total -> total.bitLength() >= Long.SIZE);
+    }
+
     /**
      * Writes the map, and clears the old fields in the same update. With a separate delete, a
      * replica that missed the delete would keep adding to its old counter totals.

@@ -2,6 +2,8 @@ package coterie.cli.transfer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -29,15 +31,16 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the items of a DynamoDB export or scan to a table, in concurrent batches. */
-final class TableImport implements AutoCloseable {
+public final class TableImport implements AutoCloseable {
 
     /** A batch fails after this many consecutive attempts that store none of its items. */
     static final int MAX_ATTEMPTS = 10;
 
-    static final Backoff BACKOFF =
+    public static final Backoff BACKOFF =
             new Backoff(Duration.ofMillis(50).toNanos(), Duration.ofSeconds(5).toNanos());
 
     private static final int WRITERS = 8;
@@ -52,12 +55,21 @@ final class TableImport implements AutoCloseable {
             "DynamoDB JSON: {\"Item\":{...}} as in a full export,"
                     + " or {\"Items\":[...]} as from 'aws dynamodb scan --output json'";
 
-    private static final JsonMapper MAPPER = new JsonMapper();
+    /** An attribute's name may be longer than Jackson allows by default. */
+    private static final JsonMapper MAPPER =
+            new JsonMapper(
+                    JsonFactory.builder()
+                            .streamReadConstraints(
+                                    StreamReadConstraints.builder()
+                                            .maxNameLength(Integer.MAX_VALUE)
+                                            .build())
+                            .build());
 
     private final DynamoClient client;
     private final String table;
     private final boolean skipsRejectedLines;
     private final Backoff backoff;
+    private final Consumer<String> totals;
     private final ExecutorService writers = Executors.newFixedThreadPool(WRITERS);
     private final Queue<CompletableFuture<Void>> inFlight = new ArrayDeque<>();
     private final AtomicLong stored = new AtomicLong();
@@ -66,8 +78,22 @@ final class TableImport implements AutoCloseable {
     private boolean hasInput;
     private boolean hasMorePages;
 
-    /** Fails unless the table exists. */
     TableImport(DynamoClient client, String table, boolean skipsRejectedLines, Backoff backoff) {
+        this(client, table, skipsRejectedLines, backoff, System.err::println);
+    }
+
+    /**
+     * Fails unless the table exists.
+     *
+     * @param totals receives the messages that count the imported items
+     */
+    public TableImport(
+            DynamoClient client,
+            String table,
+            boolean skipsRejectedLines,
+            Backoff backoff,
+            Consumer<String> totals) {
+        this.totals = totals;
         this.client = client;
         this.table = table;
         this.skipsRejectedLines = skipsRejectedLines;
@@ -111,7 +137,7 @@ final class TableImport implements AutoCloseable {
         hasMorePages = fields.contains("LastEvaluatedKey") || fields.contains("NextToken");
     }
 
-    void importItems(InputStream in) throws IOException {
+    public void importItems(InputStream in) throws IOException {
         List<RecordReader.InputRecord> batch = new ArrayList<>();
         try {
             JsonRecordReader records =
@@ -141,6 +167,10 @@ final class TableImport implements AutoCloseable {
     private static RecordReader.InputRecord wrapInItemField(RecordReader.InputRecord item) {
         String json = "{\"Item\":" + new String(item.json(), UTF_8) + "}";
         return new RecordReader.InputRecord(item.line(), json.getBytes(UTF_8));
+    }
+
+    public long storedCount() {
+        return stored.get();
     }
 
     boolean hasRejections() {
@@ -250,7 +280,7 @@ final class TableImport implements AutoCloseable {
     private void recordStored(int items) {
         long total = stored.addAndGet(items);
         if (total % PROGRESS_ITEMS < items) {
-            System.err.println("imported " + total + " so far");
+            totals.accept("imported " + total + " so far");
         }
     }
 
@@ -266,7 +296,7 @@ final class TableImport implements AutoCloseable {
     @Override
     public void close() {
         writers.close();
-        System.err.println(
+        totals.accept(
                 "imported "
                         + stored
                         + " items"

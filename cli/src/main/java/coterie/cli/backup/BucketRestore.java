@@ -1,0 +1,247 @@
+package coterie.cli.backup;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.KeySpacePath;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.ResponseJson;
+import coterie.cli.backup.BackupManifest.DataFile;
+import coterie.cli.options.KeyParameters;
+import coterie.cli.records.ExportLine;
+import coterie.cli.transfer.BucketImport;
+import coterie.cli.transfer.ImportedLine;
+import coterie.http.ExportDocuments;
+import coterie.http.admin.BucketRoutes;
+import coterie.http.edge.Json;
+import coterie.http.edge.PercentEncoding;
+import coterie.http.edge.RequestRejectedException;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.membership.metadata.Grant;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restores a bucket's properties, ordinary keys and strong keys.
+ *
+ * <p>A bucket has no id that would reveal a drop between two runs. So the progress of a file is the
+ * ETag of one of its keys, and a file whose key has changed is restored again. That is harmless,
+ * because no key is overwritten.
+ */
+final class BucketRestore implements RestoreTarget {
+
+    /** The name of the saved value which says that the bucket's keys come from this restore. */
+    private static final String STARTED = ":started";
+
+    private static final JsonNode DEFAULT_PROPERTIES = toJson(BucketProperties.DEFAULT);
+
+    /** A key that expires would soon look dropped, and a drop deletes the lowest key first. */
+    private static final Comparator<ImportedLine> MARKER_ORDER =
+            Comparator.comparing((ImportedLine line) ->
+                            line.siblings().stream().anyMatch(ExportLine.ImportValue::expires))
+                    .thenComparing(ImportedLine::key, Arrays::compareUnsigned);
+
+    private final TargetCluster cluster;
+    private final ApiClient api;
+    private final RestoreSelection.Entry entry;
+    private final JsonNode properties;
+    private final SavedProgress saved;
+
+    BucketRestore(
+            TargetCluster cluster,
+            BackupManifest manifest,
+            RestoreSelection.Entry entry,
+            SavedProgress saved) {
+        this.cluster = cluster;
+        this.api = cluster.api();
+        this.entry = entry;
+        this.properties = propertiesOf(manifest, entry.source());
+        this.saved = saved;
+    }
+
+    /** Returns the bucket's properties in the form in which a node returns them. */
+    static JsonNode propertiesOf(BackupManifest manifest, String bucket) {
+        try {
+            JsonNode stored = manifest.buckets().getOrDefault(bucket, DEFAULT_PROPERTIES);
+            return toJson(BucketRoutes.parseProperties(stored, 0));
+        } catch (RequestRejectedException e) {
+            throw (ProblemException)
+                    new ProblemException(
+                                    "bad-backup: the properties of the bucket '%s' are invalid: %s"
+                                            .formatted(bucket, e.getMessage()))
+                            .initCause(e);
+        }
+    }
+
+    private static JsonNode toJson(BucketProperties properties) {
+        return ResponseJson.parse(Json.bytes(ExportDocuments.properties(properties)));
+    }
+
+    static KeySpacePath spaceOf(DataFile file) {
+        return file.kind() == BackupManifest.Kind.STRONG
+                ? KeySpacePath.STRONG
+                : KeySpacePath.ORDINARY;
+    }
+
+    @Override
+    public RestoreSelection.Entry entry() {
+        return entry;
+    }
+
+    @Override
+    public List<String> findObstacles() {
+        api.requireRole(Grant.Role.WRITE, List.of(entry.target()));
+        List<String> obstacles = new ArrayList<>();
+        if (saved.get(STARTED) == null && !isEmpty()) {
+            obstacles.add("it is not empty");
+        }
+        JsonNode current = api.bucketProperties(entry.target());
+        if (!current.equals(properties) && !current.equals(DEFAULT_PROPERTIES)) {
+            obstacles.add("it has the properties " + current + " instead of " + properties);
+        } else if (!current.equals(properties)) {
+            api.requireRole(Grant.Role.ADMIN, List.of(entry.target()));
+        }
+        return obstacles;
+    }
+
+    private boolean isEmpty() {
+        return isEmpty(KeySpacePath.ORDINARY)
+                && (!api.hasStrongKeys() || isEmpty(KeySpacePath.STRONG));
+    }
+
+    /** A listing also returns the keys whose delete one replica has missed, so each is read. */
+    private boolean isEmpty(KeySpacePath space) {
+        String after = "";
+        while (true) {
+            String target = space.path(entry.target()) + "?limit=100" + after;
+            JsonNode page = ResponseJson.parse(get(space, target).requireSuccess().body());
+            for (JsonNode listed : page.path("keys")) {
+                byte[] key = PercentEncoding.decode(listed.asText());
+                api.requireProxyPreservesKeyPath(entry.target(), key);
+                if (get(space, space.path(entry.target(), key)).status() != 404) {
+                    return false;
+                }
+            }
+            if (!page.hasNonNull("next")) {
+                return true;
+            }
+            after = "&after=" + KeyParameters.percentEncode(page.path("next").asText());
+        }
+    }
+
+    private ApiClient.ApiResponse get(KeySpacePath space, String target) {
+        return api.request("GET", target, cluster.headers(space), null).requireSuccessOrNotFound();
+    }
+
+    @Override
+    public boolean hasFile(DataFile file) {
+        String marker = saved.get(file.name());
+        return marker != null && marker.equals(readMarker(file, marker.split(" ", 2)[0]));
+    }
+
+    /** Returns the key's path and ETag, or null if it has no value. */
+    private @Nullable String readMarker(DataFile file, String path) {
+        ApiClient.ApiResponse response = get(spaceOf(file), path);
+        String etag = response.status() == 404 ? null : response.etag();
+        return etag == null ? null : path + " " + etag;
+    }
+
+    @Override
+    public void prepare() {
+        if (!hasProperties(api)) {
+            // An empty bucket has no values under an earlier n.
+            String target =
+                    "/v1/buckets/"
+                            + KeyParameters.percentEncode(entry.target())
+                            + (isEmpty() ? "?forget=earlier-n" : "");
+            api.request("PUT", target, cluster.timeoutHeaders(), Json.bytes(properties))
+                    .requireSuccess();
+        }
+    }
+
+    boolean hasProperties(ApiClient node) {
+        return node.bucketProperties(entry.target()).equals(properties);
+    }
+
+    /** The bucket's n. */
+    int replicaCount() {
+        return properties.path("n").asInt();
+    }
+
+    @Override
+    public long load(DataFile file, InputStream in) throws IOException {
+        if (saved.get(STARTED) == null) {
+            // Hours may have passed since the first check.
+            if (!isEmpty()) {
+                throw new ProblemException("not-restored: the bucket is no longer empty");
+            }
+            saved.put(STARTED, "");
+        }
+        KeySpacePath space = spaceOf(file);
+        Outcomes outcomes = new Outcomes(space);
+        BucketImport lines =
+                new BucketImport(
+                        ImportedLine.Target.forRestore(
+                                api, space, entry.target(), cluster.headers(space), properties),
+                        null,
+                        true,
+                        outcomes);
+        lines.storeAll(in, file.name());
+        lines.requireNoFailure();
+        if (outcomes.markerLine != null && outcomes.isComplete(file)) {
+            String marker = readMarker(file, space.path(entry.target(), outcomes.markerLine.key()));
+            if (marker != null) {
+                saved.put(file.name(), marker);
+            }
+        }
+        return outcomes.stored;
+    }
+
+    /** Counts the lines of one file, and selects the key whose ETag is saved. */
+    private final class Outcomes implements BucketImport.Listener {
+        private final KeySpacePath space;
+        private long stored;
+        private @Nullable ImportedLine markerLine;
+
+        Outcomes(KeySpacePath space) {
+            this.space = space;
+        }
+
+        boolean isComplete(DataFile file) {
+            return stored == file.lines();
+        }
+
+        @Override
+        public synchronized void onDone(ImportedLine line, boolean wasWritten) {
+            stored++;
+            if (markerLine == null || MARKER_ORDER.compare(line, markerLine) < 0) {
+                markerLine = line;
+            }
+            if (line.hasMapBesideSiblings()) {
+                System.err.println(
+                        "coterie: warning: %s has a map beside other siblings; the map is now a"
+                                        .formatted(describe(line))
+                                + " plain value with the same content");
+            }
+        }
+
+        @Override
+        public void onRejected(@Nullable ImportedLine line, String reason) {
+            System.err.println("rejected " + describe(line) + ": " + reason);
+        }
+
+        private String describe(@Nullable ImportedLine line) {
+            return line == null
+                    ? "a line of the " + entry.title()
+                    : "the %skey '%s' of the %s"
+                            .formatted(
+                                    space == KeySpacePath.STRONG ? "strong " : "",
+                                    PercentEncoding.encode(line.key()),
+                                    entry.title());
+        }
+    }
+}

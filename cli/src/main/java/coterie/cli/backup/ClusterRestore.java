@@ -1,0 +1,256 @@
+package coterie.cli.backup;
+
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
+import coterie.cli.backup.BackupManifest.DataFile;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.shard.Backoff;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
+
+/**
+ * Runs a restore. It checks all targets and verifies all files before it changes anything, and
+ * skips the files that an interrupted run has finished.
+ */
+final class ClusterRestore {
+
+    /** A step fails after this many errors of the cluster. */
+    static final int MAX_ATTEMPTS = 6;
+
+    static final Backoff BACKOFF =
+            new Backoff(Duration.ofSeconds(1).toNanos(), Duration.ofSeconds(15).toNanos());
+
+    private static final Duration BACKFILL_POLL_PAUSE = Duration.ofMillis(500);
+
+    private static final String RESUME_ADVICE = "\nRun the command again to resume.";
+
+    private final BackupStore store;
+    private final BackupManifest manifest;
+    private final RestoreSelection selection;
+    private final Backoff backoff;
+
+    /** The files that each target still needs. */
+    private final Map<RestoreTarget, List<DataFile>> pending = new LinkedHashMap<>();
+
+    private final List<String> incompleteFiles = new ArrayList<>();
+
+    private interface Step<T> {
+        T run() throws IOException;
+    }
+
+    private interface Action {
+        void run() throws IOException;
+    }
+
+    ClusterRestore(
+            BackupStore store,
+            BackupManifest manifest,
+            RestoreSelection selection,
+            Backoff backoff) {
+        this.store = store;
+        this.manifest = manifest;
+        this.selection = selection;
+        this.backoff = backoff;
+    }
+
+    /**
+     * @param work the parent of the restore's own directory
+     */
+    void run(TargetCluster cluster, Path work) throws IOException, InterruptedException {
+        try (RestoreDirectory directory =
+                new RestoreDirectory(work, manifest.id(), cluster.id(), selection)) {
+            plan(cluster, directory);
+            List<DataFile> files = pending.values().stream().flatMap(List::stream).toList();
+            int finished = selection.files().size() - files.size();
+            if (finished > 0) {
+                System.err.println(
+                        "skipping %s that an earlier run has restored, according to %s"
+                                .formatted(
+                                        RestoreSelection.count(finished, "file"),
+                                        directory.path()));
+            }
+            try {
+                new BackupCheck(store, manifest).checkBytes(files);
+            } catch (ProblemException e) {
+                throw e.withSuffix("\nNothing was changed.");
+            }
+            prepare(cluster);
+            load(directory, files.stream().mapToLong(DataFile::bytes).sum());
+            System.out.println("restored " + selection.summary());
+            directory.deleteProgress();
+        }
+    }
+
+    private void plan(TargetCluster cluster, RestoreDirectory directory) throws IOException {
+        List<String> obstacles = new ArrayList<>();
+        for (RestoreSelection.Entry entry : selection.entries()) {
+            SavedProgress saved = new SavedProgress(directory.path(), "target-" + pending.size());
+            RestoreTarget target =
+                    entry.isTable()
+                            ? new TableRestore(cluster, manifest, entry, saved)
+                            : new BucketRestore(cluster, manifest, entry, saved);
+            pending.put(target, entry.files());
+            try {
+                target.findObstacles()
+                        .forEach(reason -> obstacles.add(entry.title() + ": " + reason));
+                pending.put(
+                        target,
+                        entry.files().stream().filter(file -> !target.hasFile(file)).toList());
+            } catch (ProblemException e) {
+                if (!String.valueOf(e.getMessage()).startsWith("forbidden")) {
+                    throw e.withSuffix(" (" + entry.title() + ")");
+                }
+                obstacles.add(entry.title() + ": " + e.getMessage());
+            }
+        }
+        if (!obstacles.isEmpty()) {
+            throw new ProblemException(
+                    "not-restored: nothing was changed, because of these targets:\n  "
+                            + String.join("\n  ", obstacles)
+                            + "\nTo restore beside existing data, use --as with --bucket or --table.");
+        }
+    }
+
+    private void prepare(TargetCluster cluster) throws IOException, InterruptedException {
+        List<BucketRestore> withOwnN = new ArrayList<>();
+        for (RestoreTarget target : pending.keySet()) {
+            repeat(target, target::prepare);
+            if (target instanceof BucketRestore bucket
+                    && bucket.replicaCount() != BucketProperties.DEFAULT.n()) {
+                withOwnN.add(bucket);
+            }
+        }
+        if (!withOwnN.isEmpty()) {
+            // A member that still had the default n would write to the wrong number of replicas.
+            cluster.awaitOnEachMember(withOwnN.getLast()::hasProperties);
+        }
+        int members = cluster.members().size();
+        long capped =
+                pending.keySet().stream()
+                        .filter(target ->
+                                target instanceof BucketRestore bucket
+                                        && bucket.replicaCount() > members)
+                        .count();
+        if (capped > 0) {
+            System.err.println(
+                    "the cluster has %s, so n, r and w of %s are capped at %s until it grows"
+                            .formatted(
+                                    RestoreSelection.count(members, "member"),
+                                    RestoreSelection.count(capped, "bucket"),
+                                    members));
+        }
+    }
+
+    private void load(RestoreDirectory directory, long totalBytes)
+            throws IOException, InterruptedException {
+        Progress progress = new Progress("restoring", totalBytes);
+        List<RestoreTarget> loaded = new ArrayList<>();
+        for (Map.Entry<RestoreTarget, List<DataFile>> files : pending.entrySet()) {
+            RestoreTarget target = files.getKey();
+            boolean isComplete = true;
+            for (DataFile file : files.getValue()) {
+                isComplete &= load(target, file, directory.fetch(store, file), progress);
+            }
+            // An incomplete table stays without global indexes, so that it can be loaded again.
+            if (isComplete) {
+                repeat(target, target::configure);
+                loaded.add(target);
+            }
+        }
+        for (RestoreTarget target : loaded) {
+            awaitBackfill(target);
+        }
+        if (!incompleteFiles.isEmpty()) {
+            throw new ProblemException(
+                    "incomplete: everything was restored except for the lines rejected above:\n  "
+                            + String.join("\n  ", incompleteFiles)
+                            + RESUME_ADVICE);
+        }
+    }
+
+    /** Returns whether all lines were stored. */
+    private boolean load(RestoreTarget target, DataFile file, Path copy, Progress progress)
+            throws IOException, InterruptedException {
+        AtomicLong readBytes = new AtomicLong();
+        LongConsumer onBytes =
+                bytes -> {
+                    readBytes.addAndGet(bytes);
+                    progress.add(bytes);
+                };
+        Step<Long> load =
+                () -> {
+                    // Another attempt starts at the beginning of the file.
+                    onBytes.accept(-readBytes.get());
+                    try (InputStream in =
+                            new VerifyingStream(
+                                    Files.newInputStream(copy), file, copy.toString(), onBytes)) {
+                        return target.load(file, in);
+                    }
+                };
+        long stored = retry(target, load);
+        if (stored != file.lines()) {
+            incompleteFiles.add(
+                    "the %s has %s of the %s lines of %s%s"
+                            .formatted(
+                                    target.entry().title(),
+                                    stored,
+                                    file.lines(),
+                                    store.describe(file.name()),
+                                    target.entry().isTable()
+                                            ? ", and no global indexes or settings yet"
+                                            : ""));
+        }
+        return stored == file.lines();
+    }
+
+    private void awaitBackfill(RestoreTarget target) throws IOException, InterruptedException {
+        for (int poll = 0; !retry(target, target::isReady); poll++) {
+            if (poll == 0) {
+                System.err.println("waiting for the indexes of the " + target.entry().title());
+            }
+            Thread.sleep(BACKFILL_POLL_PAUSE);
+        }
+    }
+
+    private void repeat(RestoreTarget target, Action action)
+            throws IOException, InterruptedException {
+        var _ =
+                retry(
+                        target,
+                        () -> {
+                            action.run();
+                            return true;
+                        });
+    }
+
+    /** A restore may take hours, so it outlasts overload and the restart of a node. */
+    private <T> T retry(RestoreTarget target, Step<T> step)
+            throws IOException, InterruptedException {
+        String subject = " (" + target.entry().title() + ")";
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return step.run();
+            } catch (ProblemException e) {
+                if (e.isNonRetryable() || attempt == MAX_ATTEMPTS) {
+                    throw e.withSuffix(subject + RESUME_ADVICE);
+                }
+                System.err.println("retrying after " + e.getMessage() + subject);
+            } catch (UnreachableException e) {
+                if (attempt == MAX_ATTEMPTS) {
+                    throw new UnreachableException(e.getMessage() + subject + RESUME_ADVICE, e);
+                }
+                System.err.println("retrying after unreachable: " + e.getMessage() + subject);
+            }
+            Thread.sleep(Duration.ofNanos(backoff.maxDelayNanos(attempt - 1)));
+        }
+    }
+}

@@ -1,0 +1,124 @@
+package coterie.cli.backup;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.command.StandardStream;
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.ring.Key;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "restore-all",
+        description = {
+            "Restores a backup of 'backup-all' into a running cluster.",
+            "The cluster may have any size. Its buckets must be empty, and its tables must not"
+                    + " exist. Keep clients away until the command ends. After an interruption, run"
+                    + " it again to resume."
+        },
+        footer = "coterie restore-all /backups/monday --table orders --as orders-monday",
+        mixinStandardHelpOptions = true)
+public final class RestoreAllCommand implements Subcommand {
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Option(
+            names = "--check",
+            description = "only verify the backup's checksums and lines; this needs no cluster")
+    private boolean isCheck;
+
+    @Option(
+            names = "--bucket",
+            paramLabel = "BUCKET",
+            description = "only this bucket, with its properties and strong keys; may be repeated")
+    private List<String> buckets = new ArrayList<>();
+
+    @Option(
+            names = "--table",
+            paramLabel = "TABLE",
+            description = "only this table; may be repeated")
+    private List<String> tables = new ArrayList<>();
+
+    @Option(
+            names = "--as",
+            paramLabel = "NAME",
+            description = "a new name for the one bucket or table that is restored")
+    private @Nullable String newName;
+
+    @Option(
+            names = "--allow-missing",
+            description =
+                    "write to a majority of each key's replicas instead of all, so that a member"
+                            + " may be down")
+    private boolean allowsMissingMembers;
+
+    @Option(
+            names = "--work",
+            paramLabel = "DIR",
+            description =
+                    "the directory for the saved progress and a copy of one file (default: coterie"
+                            + " in $XDG_STATE_HOME, or in ~/.local/state)")
+    private @Nullable Path work;
+
+    @Parameters(paramLabel = "LOCATION", description = "the location that 'backup-all' wrote to")
+    private String location = "";
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        requireValidOptions();
+        try (BackupStore store = BackupStore.at(location)) {
+            BackupManifest manifest = BackupManifest.read(store);
+            RestoreSelection selection = RestoreSelection.of(manifest, buckets, tables, newName);
+            if (!manifest.missingMembers().isEmpty()) {
+                System.err.println(
+                        "coterie: warning: the backup lacks the ordinary writes that only these"
+                                + " members had stored: "
+                                + String.join(", ", manifest.missingMembers()));
+            }
+            if (isCheck) {
+                new BackupCheck(store, manifest).checkLines(selection);
+                System.out.println("the backup is intact: " + selection.summary());
+                return 0;
+            }
+            ApiClient api = client.client();
+            new ClusterRestore(store, manifest, selection, ClusterRestore.BACKOFF)
+                    .run(
+                            TargetCluster.connect(client.memberClients(api), allowsMissingMembers),
+                            work == null ? RestoreDirectory.defaultParent(System.getenv()) : work);
+            return 0;
+        }
+    }
+
+    private void requireValidOptions() {
+        if (work != null) {
+            StandardStream.rejectDashAsDirectory(command.commandLine(), work);
+        }
+        if (newName == null) {
+            return;
+        }
+        if (buckets.size() + tables.size() != 1) {
+            throw new ParameterException(
+                    command.commandLine(), "--as needs exactly one --bucket or --table");
+        }
+        if (tables.isEmpty() ? !Key.isClientBucket(newName) : !newName.matches("[\\w.-]{3,255}")) {
+            throw new ParameterException(
+                    command.commandLine(),
+                    "--as '%s' is not a valid name for a %s"
+                            .formatted(newName, tables.isEmpty() ? "bucket" : "table"));
+        }
+    }
+}

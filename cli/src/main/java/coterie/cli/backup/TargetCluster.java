@@ -1,0 +1,109 @@
+package coterie.cli.backup;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.KeySpacePath;
+import coterie.cli.api.MemberClients;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
+import coterie.http.document.ClusterDocument;
+import coterie.http.document.ClusterDocument.Member;
+import coterie.ring.ClusterId;
+import coterie.ring.NodeId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+
+/**
+ * The cluster into which a backup is restored.
+ *
+ * @param members the members that have partitions
+ * @param quorum how many of a key's primaries each read and write needs
+ */
+record TargetCluster(MemberClients clients, String id, List<Member> members, String quorum) {
+
+    /** A restore saturates the cluster, and would rather wait than fail. */
+    private static final String TIMEOUT_MILLIS = "30000";
+
+    private static final Duration POLL_PAUSE = Duration.ofMillis(100);
+    private static final int MAX_POLLS = 100;
+
+    static TargetCluster connect(MemberClients clients, boolean allowsMissingMembers)
+            throws InterruptedException {
+        ClusterDocument status = clients.anyNode().status();
+        // The saved progress is keyed by the id, which changes shortly after the first start.
+        for (int poll = 0; poll < MAX_POLLS && hasBootstrapId(status); poll++) {
+            Thread.sleep(POLL_PAUSE);
+            status = clients.anyNode().status();
+        }
+        List<Member> members =
+                status.members().stream().filter(member -> member.partitions() > 0).toList();
+        List<String> missing =
+                members.stream().filter(member -> !member.reachable()).map(Member::id).toList();
+        if (!missing.isEmpty() && !allowsMissingMembers) {
+            throw new ProblemException(
+                    "not-restored: these members are unreachable: "
+                            + String.join(", ", missing)
+                            + "; start them, or use --allow-missing");
+        }
+        if (!missing.isEmpty()) {
+            System.err.println(
+                    "coterie: warning: reads of less than a majority can miss restored keys until"
+                            + " anti-entropy has repaired these members: "
+                            + String.join(", ", missing));
+        }
+        return new TargetCluster(
+                clients, status.cluster(), members, allowsMissingMembers ? "quorum" : "all");
+    }
+
+    private static boolean hasBootstrapId(ClusterDocument status) {
+        List<NodeId> ids =
+                status.members().stream().map(member -> new NodeId(member.id())).toList();
+        return ClusterId.of(ids, status.partitions()).value().equals(status.cluster());
+    }
+
+    ApiClient api() {
+        return clients.anyNode();
+    }
+
+    /**
+     * The headers of reads and writes. They override the bucket's quorums, so that no restored
+     * value exists only as a hint, and a read with any R finds it.
+     */
+    Map<String, String> headers(KeySpacePath space) {
+        return space == KeySpacePath.STRONG
+                ? timeoutHeaders()
+                : Map.of(
+                        ApiClient.TIMEOUT_HEADER,
+                        TIMEOUT_MILLIS,
+                        "Coterie-Quorum",
+                        "strict",
+                        "Coterie-R",
+                        quorum,
+                        "Coterie-W",
+                        quorum);
+    }
+
+    Map<String, String> timeoutHeaders() {
+        return Map.of(ApiClient.TIMEOUT_HEADER, TIMEOUT_MILLIS);
+    }
+
+    /**
+     * Waits a limited time until each member meets a condition. Skips those that cannot be reached
+     * directly, as behind a load balancer.
+     */
+    void awaitOnEachMember(Predicate<ApiClient> condition) throws InterruptedException {
+        for (Member member : members.stream().filter(Member::reachable).toList()) {
+            try {
+                ApiClient node =
+                        clients.connect(member.id(), Objects.requireNonNullElse(member.http(), ""));
+                for (int poll = 0; poll < MAX_POLLS && !condition.test(node); poll++) {
+                    Thread.sleep(POLL_PAUSE);
+                }
+            } catch (ProblemException | UnreachableException _) {
+                // Anti-entropy repairs the few writes that such a member may get wrong.
+            }
+        }
+    }
+}

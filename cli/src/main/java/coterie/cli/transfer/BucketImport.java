@@ -1,0 +1,221 @@
+package coterie.cli.transfer;
+
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
+import coterie.cli.records.LookaheadReader;
+import coterie.cli.records.RecordReader;
+import java.io.CharConversionException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** Stores the records of one file in a bucket. */
+public final class BucketImport {
+
+    /** Called concurrently, with the outcome of each record. */
+    public interface Listener {
+        void onDone(ImportedLine line, boolean wasWritten);
+
+        /**
+         * @param line null if the record could not be parsed
+         */
+        void onRejected(@Nullable ImportedLine line, String reason);
+    }
+
+    private final ImportedLine.Target target;
+    private final @Nullable String keyField;
+    private final boolean skipsRejectedLines;
+    private final Listener listener;
+    private final Outcomes outcomes = new Outcomes();
+    private String file = "";
+    private final AtomicReference<@Nullable LineFailure> failure = new AtomicReference<>();
+
+    /**
+     * A line that could not be stored.
+     *
+     * @param recordIndex its position among the records of the file
+     */
+    private record LineFailure(long recordIndex, RuntimeException cause) {
+
+        static @Nullable LineFailure first(
+                @Nullable LineFailure left, @Nullable LineFailure right) {
+            return left == null || (right != null && right.recordIndex < left.recordIndex)
+                    ? right
+                    : left;
+        }
+    }
+
+    /**
+     * @param keyField the field that holds the key, or null for the output of {@code export}
+     * @param skipsRejectedLines whether a rejected line goes to the listener instead of being a
+     *     failure
+     */
+    public BucketImport(
+            ImportedLine.Target target,
+            @Nullable String keyField,
+            boolean skipsRejectedLines,
+            Listener listener) {
+        this.target = target;
+        this.keyField = keyField;
+        this.skipsRejectedLines = skipsRejectedLines;
+        this.listener = listener;
+    }
+
+    /** Stores the lines up to the first failure, which {@link #requireNoFailure} then throws. */
+    public void storeAll(InputStream in, String fileName) throws IOException {
+        file = fileName;
+        BatchImport batches = new BatchImport(target, outcomes);
+        try (LineWriters writers =
+                new LineWriters((group, writeContexts) -> store(batches, group, writeContexts))) {
+            submitAll(in, writers);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        if (Thread.interrupted()) {
+            // After an interrupt, the writers discard their queued lines, so the import is
+            // incomplete.
+            recordFailure(Long.MAX_VALUE, interrupted());
+        }
+    }
+
+    public void requireNoFailure() {
+        LineFailure failed = failure.get();
+        if (failed != null) {
+            throw failed.cause();
+        }
+    }
+
+    /** Lines are parsed in order, so that the first invalid one is reported. */
+    private void submitAll(InputStream in, LineWriters writers)
+            throws IOException, InterruptedException {
+        long recordIndex = 0;
+        try {
+            RecordReader records = RecordReader.of(new LookaheadReader(in), keyField);
+            while (failure.get() == null) {
+                recordIndex++;
+                RecordReader.InputRecord record = next(records, recordIndex);
+                if (record == null) {
+                    return;
+                }
+                store(record, recordIndex, writers);
+            }
+        } catch (ProblemException e) {
+            recordFailure(recordIndex, e);
+        } catch (CharConversionException e) {
+            ProblemException problem = new ProblemException("bad-line: " + e.getMessage());
+            problem.initCause(e);
+            recordFailure(recordIndex, problem);
+        }
+    }
+
+    /**
+     * Returns the next record, or null at the end. With {@code --continue}, skips unparsable
+     * records.
+     */
+    private RecordReader.@Nullable InputRecord next(RecordReader records, long recordIndex)
+            throws IOException {
+        while (true) {
+            try {
+                return records.next();
+            } catch (ProblemException e) {
+                if (!skipsRejectedLines) {
+                    throw e;
+                }
+                onRejectedLine(
+                        recordIndex,
+                        null,
+                        e,
+                        "; skipped to the end of line " + records.skipInvalidRecord());
+            }
+        }
+    }
+
+    private void store(RecordReader.InputRecord record, long recordIndex, LineWriters writers)
+            throws InterruptedException {
+        try {
+            ImportedLine line = ImportedLine.read(record.json(), record.line(), keyField);
+            writers.add(new LineWriters.PendingLine(line, recordIndex));
+        } catch (ProblemException e) {
+            onRejectedLine(recordIndex, null, e, "");
+        }
+    }
+
+    private void onRejectedLine(
+            long recordIndex,
+            @Nullable ImportedLine line,
+            ProblemException problem,
+            String suffix) {
+        if (skipsRejectedLines && problem.isNonRetryable() && !problem.isAccessDenied()) {
+            listener.onRejected(line, problem.getMessage() + suffix);
+        } else {
+            recordFailure(recordIndex, problem);
+        }
+    }
+
+    private void recordFailure(long recordIndex, RuntimeException cause) {
+        failure.accumulateAndGet(new LineFailure(recordIndex, cause), LineFailure::first);
+    }
+
+    /**
+     * Lines before a failed one are still stored, so that the earliest failure is the one reported.
+     */
+    private boolean shouldStore(long recordIndex) {
+        LineFailure failed = failure.get();
+        return failed == null || recordIndex < failed.recordIndex();
+    }
+
+    private void store(
+            BatchImport batches,
+            List<LineWriters.PendingLine> group,
+            Map<String, String> writeContexts) {
+        List<LineWriters.PendingLine> remaining =
+                group.stream().filter(pending -> shouldStore(pending.recordIndex())).toList();
+        try {
+            remaining = batches.store(remaining, writeContexts);
+        } catch (RuntimeException e) {
+            outcomes.onFailure(remaining.getFirst(), e);
+        }
+        for (LineWriters.PendingLine pending : remaining) {
+            try {
+                if (shouldStore(pending.recordIndex())) {
+                    outcomes.onDone(pending, pending.line().store(target, writeContexts));
+                }
+            } catch (RuntimeException e) {
+                outcomes.onFailure(pending, e);
+            }
+        }
+    }
+
+    /** Passes the outcome of each line on to the listener, or records it as the failure. */
+    private final class Outcomes implements BatchImport.OutcomeListener {
+
+        @Override
+        public void onDone(LineWriters.PendingLine pending, boolean wasWritten) {
+            listener.onDone(pending.line(), wasWritten);
+        }
+
+        @Override
+        public void onFailure(LineWriters.PendingLine pending, RuntimeException cause) {
+            long number = pending.line().lineNumber();
+            switch (cause) {
+                case ProblemException e ->
+                        onRejectedLine(pending.recordIndex(), pending.line(), e.atLine(number), "");
+                case UnreachableException e ->
+                        recordFailure(
+                                pending.recordIndex(),
+                                Thread.currentThread().isInterrupted()
+                                        ? interrupted()
+                                        : new UnreachableException(
+                                                e.getMessage() + " (line " + number + ")", e));
+                default -> recordFailure(pending.recordIndex(), cause);
+            }
+        }
+    }
+
+    private ProblemException interrupted() {
+        return new ProblemException("interrupted: not all lines of " + file + " were stored");
+    }
+}
