@@ -40,6 +40,7 @@ final class HelpText {
                     new Group(
                             "Import, export and back up",
                             "backup-all",
+                            "restore-all",
                             "import",
                             "export",
                             "import-all",

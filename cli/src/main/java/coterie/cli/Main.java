@@ -11,6 +11,7 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.backup.BackupAllCommand;
+import coterie.cli.backup.RestoreAllCommand;
 import coterie.cli.command.BuildVersion;
 import coterie.cli.command.ExitStatus;
 import coterie.cli.command.Subcommand;
@@ -177,6 +178,7 @@ public final class Main implements Runnable {
                         new ExportAllCommand(),
                         new ImportAllCommand(),
                         new BackupAllCommand(),
+                        new RestoreAllCommand(),
                         new BackupCommand(),
                         new RestoreCommand(),
                         new TransactionCommand(),
