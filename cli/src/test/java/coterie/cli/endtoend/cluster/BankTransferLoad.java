@@ -131,6 +131,20 @@ final class BankTransferLoad implements AutoCloseable {
                 () -> transfers.get() >= target || clients.stream().anyMatch(Future::isDone));
     }
 
+    /** Checks that another cluster has accounts, and that no money was created or lost. */
+    static void verifySum(ApiClient node) {
+        List<Integer> balances =
+                IntStream.range(0, ACCOUNTS)
+                        .mapToObj(i -> node.get("/v1/strong/bank/a" + i).requireSuccessOrNotFound())
+                        .filter(response -> response.status() == 200)
+                        .map(response -> ResponseJson.parse(response.body()).asInt())
+                        .toList();
+        assertThat(balances).isNotEmpty();
+        assertThat(balances.stream().mapToInt(Integer::intValue).sum())
+                .as("the sum of %s", balances)
+                .isZero();
+    }
+
     /** Checks that every acknowledged transfer was applied exactly once. */
     void stopAndVerifyBalances() throws InterruptedException, ExecutionException {
         isRunning = false;
