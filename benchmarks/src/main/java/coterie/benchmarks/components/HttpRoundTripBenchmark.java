@@ -3,6 +3,7 @@ package coterie.benchmarks.components;
 import coterie.benchmarks.harness.ForkFlags;
 import coterie.benchmarks.harness.Ports;
 import coterie.benchmarks.harness.TempDirectory;
+import coterie.benchmarks.load.PayloadGenerator;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
@@ -110,7 +111,8 @@ public class HttpRoundTripBenchmark {
     }
 
     private static byte[] putValueRequest() {
-        return put("/v1/kv/benchmark/key", "application/octet-stream", new byte[VALUE_BYTES]);
+        byte[] value = PayloadGenerator.randomValue(VALUE_BYTES);
+        return put("/v1/kv/benchmark/key", "application/octet-stream", value);
     }
 
     private static byte[] put(String path, String type, byte[] body) {

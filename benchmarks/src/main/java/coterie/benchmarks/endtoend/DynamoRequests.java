@@ -1,6 +1,8 @@
 package coterie.benchmarks.endtoend;
 
+import coterie.benchmarks.load.PayloadGenerator;
 import coterie.benchmarks.load.TextCodec.TextRequest;
+import java.util.Base64;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -18,7 +20,11 @@ final class DynamoRequests {
     static final String PLAIN_TABLE = "plain";
     static final String INDEXED_TABLE = "indexed";
 
-    private static final String VALUE = "v".repeat(Testbed.VALUE_BYTES);
+    /** Random text, which compresses only to about three quarters. */
+    private static final String VALUE =
+            Base64.getEncoder()
+                    .encodeToString(PayloadGenerator.randomValue(Testbed.VALUE_BYTES / 4 * 3));
+
     private static final String CREATE_TABLE_TEMPLATE =
             """
             {"TableName":"%s","BillingMode":"PAY_PER_REQUEST",

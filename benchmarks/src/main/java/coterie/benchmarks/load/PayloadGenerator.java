@@ -3,6 +3,7 @@ package coterie.benchmarks.load;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.nio.ByteBuffer;
+import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /** Generates the keys and values that the clients of one thread write. */
@@ -37,6 +38,13 @@ public final class PayloadGenerator {
     public void putNext(ByteBuffer request) {
         offset = (offset + (length | 1)) % OFFSET_RANGE;
         request.put(block, offset, length);
+    }
+
+    /** Returns a value that does not compress, and is the same in every run. */
+    public static byte[] randomValue(int length) {
+        byte[] value = new byte[length];
+        new SplittableRandom(1).nextBytes(value);
+        return value;
     }
 
     /** Writes the key of the given index. */

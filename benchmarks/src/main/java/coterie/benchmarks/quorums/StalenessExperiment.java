@@ -1,5 +1,6 @@
 package coterie.benchmarks.quorums;
 
+import coterie.benchmarks.load.PayloadGenerator;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.PutRequest;
@@ -44,7 +45,8 @@ final class StalenessExperiment {
     private final WarsRecorder recorder = new WarsRecorder();
     private final LatencySamples localWriteLatencies = new LatencySamples();
     private final Semaphore permits = new Semaphore(MAX_CONCURRENT_TRIALS);
-    private final Content value = new Content("application/octet-stream", new byte[VALUE_BYTES]);
+    private final Content value =
+            new Content("application/octet-stream", PayloadGenerator.randomValue(VALUE_BYTES));
 
     /**
      * The parameters of the experiment.
