@@ -15,6 +15,7 @@ import coterie.server.StartException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,6 +33,8 @@ import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that this build reads the data directories, backups and exports of every released version.
@@ -154,6 +157,34 @@ class ReleasedVersionsTest {
         RecordedResponses responses = new RecordedResponses(dir, url);
         responses.assertSameAfterImport();
         responses.assertMapUpdateAndChangeFeedWork();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0.2.0", "0.3.0"})
+    void anExportFromReleasedBackupsHasTheKeysOfTheReleasedExport(String version)
+            throws IOException {
+        unpack(version);
+        List<String> command =
+                new ArrayList<>(List.of("export-all", dir + "/merged", "--from-backups"));
+        List.of("n1", "n2", "n3").forEach(node -> command.add(dir + "/" + node + ".zip"));
+
+        CliResult.run(command.toArray(String[]::new)).assertSuccess();
+
+        assertThat(exportedKeys("merged")).containsAll(exportedKeys("dump"));
+    }
+
+    private List<String> exportedKeys(String export) throws IOException {
+        List<String> keys = new ArrayList<>();
+        try (DirectoryStream<Path> files =
+                Files.newDirectoryStream(dir.resolve(export), "*.jsonl")) {
+            for (Path file : files) {
+                for (String line : Files.readAllLines(file)) {
+                    JsonNode document = ResponseJson.parse(line.getBytes(StandardCharsets.UTF_8));
+                    keys.add(name(document) + (document.has("version") ? " (strong)" : ""));
+                }
+            }
+        }
+        return keys;
     }
 
     private void restore() {
