@@ -153,7 +153,9 @@ final class BackupQuorums {
                     payload == null || partition == null
                             ? null
                             : RegisterRowDecoder.register(payload, partition);
-            if (payload == null || !replicas.states().containsKey(copy.node()) || isCorrupt(register)) {
+            if (payload == null
+                    || !replicas.states().containsKey(copy.node())
+                    || isCorrupt(register)) {
                 hasCorruptCopy = true;
                 countedReplicas -= counts ? 1 : 0;
             } else if (register != null) {

@@ -247,7 +247,8 @@ public final class BackupReader implements AutoCloseable {
                 if (copies.getFirst().cursor().table() == ShardTable.RECORDS) {
                     readRecord(KeyCodec.decodeRecordKey(copies.getFirst().key()), copies, visitor);
                 } else if (!isPartitionRow(copies)) {
-                    readRegister(KeyCodec.decodeRecordKey(copies.getFirst().key()), copies, visitor);
+                    readRegister(
+                            KeyCodec.decodeRecordKey(copies.getFirst().key()), copies, visitor);
                 }
             }
         } catch (MalformedException e) {

@@ -47,7 +47,8 @@ final class BackupTransactions {
             return choice;
         }
         Key record = TransactionRecordDecoder.recordOf(intent);
-        boolean isDecided = quorums.isPartitionConfirmed(record) && !corruptRecords.contains(record);
+        boolean isDecided =
+                quorums.isPartitionConfirmed(record) && !corruptRecords.contains(record);
         return new Choice(
                 state.withIntentResolved(committedAttempts.contains(intent.attempt())),
                 isDecided ? choice.defect() : Defect.TOO_FEW_REPLICAS);

@@ -132,7 +132,9 @@ final class BackupWriter implements BackupReader.ItemVisitor {
     @Override
     public void onItem(Table table, Item item) throws IOException {
         upload.add(
-                Kind.TABLE, table.name(), DynamoJson.bytes(DynamoJson.object().putPOJO("Item", item)));
+                Kind.TABLE,
+                table.name(),
+                DynamoJson.bytes(DynamoJson.object().putPOJO("Item", item)));
     }
 
     @Override

@@ -51,7 +51,8 @@ final class BackupExport implements BackupReader.Visitor {
         backups.incompleteBuckets()
                 .forEach(bucket -> omissions.add(Omissions.Kind.INCOMPLETE_BUCKET, bucket));
         backups.unconfirmedPartitions()
-                .forEach(partition -> omissions.add(Omissions.Kind.UNCONFIRMED_PARTITION, partition));
+                .forEach(partition ->
+                        omissions.add(Omissions.Kind.UNCONFIRMED_PARTITION, partition));
         backups.tables().forEach(table -> omissions.add(Omissions.Kind.TABLE, table.name()));
         backups.read(this, _ -> {});
         lines.flush();

@@ -33,15 +33,16 @@ class BackupUploadTest {
                 assertThat(store.names()).hasSize((i + 1) / 3);
             }
 
-            assertThat(upload.finishFiles()).extracting(DataFile::lines).containsExactly(3L, 3L, 1L);
+            assertThat(upload.finishFiles())
+                    .extracting(DataFile::lines)
+                    .containsExactly(3L, 3L, 1L);
         }
     }
 
     @Test
     void interleavedLinesBeyondTheBufferKeepTheirFileAndOrder() throws IOException {
         RecordingStore store = new RecordingStore(directory);
-        List<String> lines =
-                IntStream.range(0, 100).mapToObj(i -> i + " ".repeat(50_000)).toList();
+        List<String> lines = IntStream.range(0, 100).mapToObj(i -> i + " ".repeat(50_000)).toList();
         List<DataFile> files = new ArrayList<>();
         try (BackupUpload upload = new BackupUpload("id", store, work, BackupUpload.FILE_BYTES)) {
             for (String line : lines) {

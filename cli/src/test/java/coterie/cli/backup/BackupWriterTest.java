@@ -50,7 +50,8 @@ class BackupWriterTest {
             for (String value : List.of("one", "two\nlines")) {
                 cluster.run(0, "put", "b", "siblings", value, "--w", "all").assertSuccess();
             }
-            cluster.run(0, "put", "b", "expiring", "v".repeat(9_000), "--ttl", "1h").assertSuccess();
+            cluster.run(0, "put", "b", "expiring", "v".repeat(9_000), "--ttl", "1h")
+                    .assertSuccess();
             cluster.run(0, "put", "--strong", "b", "k", "v", "--ttl", "1h").assertSuccess();
             TestTables.create(cluster.api(0), "Orders", 5);
             TestTables.create(cluster.api(0), "empty", 0);
@@ -62,7 +63,8 @@ class BackupWriterTest {
                              "TimeToLiveSpecification":{"Enabled":true,"AttributeName":"until"}}
                             """);
             ordinaryLines = cluster.run(0, "export", "b").assertSuccess().lines().toList();
-            strongLines = cluster.run(0, "export", "b", "--strong").assertSuccess().lines().toList();
+            strongLines =
+                    cluster.run(0, "export", "b", "--strong").assertSuccess().lines().toList();
             for (int node = 0; node < 3; node++) {
                 Path file = data.resolve("n" + (node + 1) + ".zip");
                 cluster.run(node, "backup", file).assertSuccess();
@@ -147,7 +149,8 @@ class BackupWriterTest {
 
         assertThatThrownBy(() -> BackupWriter.write("id", NODES.subList(0, 1), store, work))
                 .isInstanceOf(ProblemException.class)
-                .hasMessageContainingAll("incomplete: ", "partition 0", "n2 has no backup", "5 more");
+                .hasMessageContainingAll(
+                        "incomplete: ", "partition 0", "n2 has no backup", "5 more");
 
         assertThat(store.names()).isEmpty();
     }

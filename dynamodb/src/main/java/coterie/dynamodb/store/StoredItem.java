@@ -58,10 +58,7 @@ public record StoredItem(
                 indexEntryNonces.put(in.u64(), in.u64());
             }
             return new StoredItem(
-                    ItemCodec.decode(in),
-                    indexEntryNonces,
-                    content.expiresAtMillis(),
-                    unchanged);
+                    ItemCodec.decode(in), indexEntryNonces, content.expiresAtMillis(), unchanged);
         } catch (MalformedException e) {
             throw new IllegalStateException("a stored item cannot be decoded", e);
         }
