@@ -25,6 +25,7 @@ import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.config.SettingSources;
 import coterie.replication.shard.Backoff;
+import coterie.server.BackupFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -204,6 +205,41 @@ class RestoreAllTest {
         assertThat(contents("all", "--strong")).containsExactlyInAnyOrderElementsOf(parse(strong));
         assertThat(api.bucketProperties("all")).isEqualTo(json(properties));
         assertThat(work).isEmptyDirectory();
+    }
+
+    @Test
+    void aBackupOfARunningNodeIsRestoredAsItWas() throws IOException {
+        put("/v1/buckets/real", "{\"w\":1,\"ttl\":\"1h\"}");
+        for (String path : List.of("kv/real/a", "kv/real/a", "kv/real/%00%FF", "strong/real/a")) {
+            put("/v1/" + path, "two\nlines é");
+        }
+        cluster.run(0, "update", "real", "map", "--increment", "c=3", "--force").assertSuccess();
+        createPlainTable("real");
+        dynamo.call(
+                "PutItem",
+                """
+                {"TableName":"real","Item":{"p":{"N":"1e-130"},"b":{"BS":["AP8=",""]},"e":{"S":""},
+                 "m":{"M":{"😀":{"L":[{"NULL":true},{"BOOL":false},{"NS":["-1.5"]}]}}}}}""");
+        Path node = directory.resolve("n1.zip");
+        cluster.run(0, "backup", node).assertSuccess();
+        Path location = directory.resolve("real");
+        try (BackupStore store = BackupStore.at(location.toString())) {
+            store.prepareForBackup();
+            var _ = BackupWriter.write("id", List.of(BackupFile.open(node)), store, work);
+        }
+
+        cluster.run(0, "restore-all", location, "--check").assertSuccess();
+        for (String source : List.of("--bucket=real", "--table=real")) {
+            cluster.run(0, "restore-all", location, source, "--as=real-copy", "--work", work)
+                    .assertSuccess();
+        }
+
+        assertThat(contents("real-copy"))
+                .hasSize(3)
+                .containsExactlyInAnyOrderElementsOf(contents("real"));
+        assertThat(contents("real-copy", "--strong")).isEqualTo(contents("real", "--strong"));
+        assertThat(api.bucketProperties("real-copy")).isEqualTo(api.bucketProperties("real"));
+        assertThat(call("Scan", "real-copy")).isEqualTo(call("Scan", "real"));
     }
 
     @Test
