@@ -14,7 +14,8 @@ import java.util.function.Predicate;
 
 /**
  * Forwards requests to a node until one matches. The node executes that request, but the client
- * gets an error, as if it had been killed before it could learn the outcome.
+ * gets an error, as if it had been killed before it could learn the outcome. Unless that error is
+ * one to retry, no later request reaches the node.
  */
 final class InterruptingProxy implements AutoCloseable {
 
@@ -22,6 +23,7 @@ final class InterruptingProxy implements AutoCloseable {
     private final ApiClient node;
     private final Predicate<String> isInterrupted;
     private final int status;
+    private boolean isCutOff;
 
     /**
      * @param isInterrupted gets the method, target, DynamoDB operation and body of each request
@@ -43,6 +45,10 @@ final class InterruptingProxy implements AutoCloseable {
 
     private void forward(HttpExchange exchange) throws IOException {
         try (exchange) {
+            if (isCutOff) {
+                exchange.sendResponseHeaders(status, -1);
+                return;
+            }
             Map<String, String> headers = new HashMap<>();
             exchange.getRequestHeaders()
                     .forEach((name, values) -> {
@@ -55,6 +61,7 @@ final class InterruptingProxy implements AutoCloseable {
             byte[] body = exchange.getRequestBody().readAllBytes();
             ApiClient.ApiResponse response = node.request(method, target, headers, body);
             if (isInterrupted.test(method + " " + target + headers + new String(body, UTF_8))) {
+                isCutOff = status < 500;
                 exchange.sendResponseHeaders(status, -1);
                 return;
             }

@@ -219,7 +219,8 @@ class RestoreAllTest {
                 "PutItem",
                 """
                 {"TableName":"real","Item":{"p":{"N":"1e-130"},"b":{"BS":["AP8=",""]},"e":{"S":""},
-                 "m":{"M":{"😀":{"L":[{"NULL":true},{"BOOL":false},{"NS":["-1.5"]}]}}}}}""");
+                 "m":{"M":{"😀":{"L":[{"NULL":true},{"BOOL":false},{"NS":["-1.5"]}]}}}}}\
+                """);
         Path node = directory.resolve("n1.zip");
         cluster.run(0, "backup", node).assertSuccess();
         Path location = directory.resolve("real");
