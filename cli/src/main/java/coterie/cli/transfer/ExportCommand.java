@@ -32,12 +32,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 @Command(
         name = "export",
         description = {
-            "Prints all keys of a bucket with their values.",
-            "Each key is one line of JSON. 'import' reads this format."
+            "Prints all keys and values of a bucket, or all items of a table.",
+            "Each key or item is one line of JSON. 'import' reads this format."
         },
         footer = "coterie export cities >cities.jsonl",
         mixinStandardHelpOptions = true)
@@ -47,6 +51,13 @@ public final class ExportCommand implements Subcommand {
      * Only the value that is being printed is held in memory; the other responses wait at the node.
      */
     private static final int CONCURRENT_READS = 8;
+
+    private static final List<String> BUCKET_OPTIONS =
+            List.of("--prefix", "--strong", "--r", "--timeout-ms");
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
@@ -58,8 +69,37 @@ public final class ExportCommand implements Subcommand {
 
     @Mixin private final KeyPages pages = new KeyPages();
 
+    @Option(
+            names = "--table",
+            description =
+                    "BUCKET is a DynamoDB table; print its items as DynamoDB JSON, which"
+                            + " 'import --table' reads")
+    private boolean isTable;
+
     @Override
     public Integer call() {
+        return isTable ? exportTable() : exportBucket();
+    }
+
+    private int exportTable() {
+        for (String option : BUCKET_OPTIONS) {
+            if (command.commandLine().getParseResult().hasMatchedOption(option)) {
+                throw new ParameterException(
+                        command.commandLine(), option + " cannot be used with --table");
+            }
+        }
+        TableExport table =
+                new TableExport(
+                        new DynamoClient(client.client()), pages.bucket(), TableImport.BACKOFF);
+        long items;
+        try (StandardOutput console = new StandardOutput()) {
+            items = table.writeTo(console::line);
+        }
+        System.err.println("exported " + items + " items");
+        return 0;
+    }
+
+    private int exportBucket() {
         ApiClient api = client.client();
         KeySpacePath space = strong.keySpace();
         AtomicLong listed = new AtomicLong();
@@ -95,7 +135,7 @@ public final class ExportCommand implements Subcommand {
             throw new ProblemException(
                     "not-exported: '"
                             + pages.bucket()
-                            + "' is a DynamoDB table; use 'backup', or Scan of that API");
+                            + "' is a DynamoDB table; export it with --table");
         }
         return 0;
     }

@@ -1,0 +1,57 @@
+package coterie.cli.transfer;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import coterie.cli.api.DynamoClient;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
+import coterie.replication.shard.Backoff;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+
+/** Scans a DynamoDB table into the lines that {@link TableImport} reads, one page at a time. */
+record TableExport(DynamoClient client, String table, Backoff backoff) {
+
+    /** Passes each item's line to the output, and returns the number of items. */
+    long writeTo(Consumer<String> output) {
+        ObjectNode request = DynamoClient.object().put("TableName", table);
+        // Not retried, so that a wrong URL or name is reported at once.
+        client.call("DescribeTable", request);
+        request.put("ConsistentRead", true);
+        long items = 0;
+        while (true) {
+            JsonNode page = scan(request);
+            if (!page.path("Items").isArray()) {
+                throw ProblemException.badResponse("the response is not a page of items", null);
+            }
+            for (JsonNode item : page.path("Items")) {
+                output.accept("{\"Item\":" + item + "}");
+                items++;
+            }
+            if (!page.hasNonNull("LastEvaluatedKey")) {
+                return items;
+            }
+            request.set("ExclusiveStartKey", page.get("LastEvaluatedKey"));
+        }
+    }
+
+    private JsonNode scan(JsonNode request) {
+        String suffix = "\nThe export is incomplete.";
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return client.call("Scan", request);
+            } catch (ProblemException e) {
+                if (e.isNonRetryable() || attempt == TableImport.MAX_ATTEMPTS) {
+                    throw e.withSuffix(suffix);
+                }
+            } catch (UnreachableException e) {
+                if (attempt == TableImport.MAX_ATTEMPTS) {
+                    throw new UnreachableException(e.getMessage() + suffix, e);
+                }
+            }
+            LockSupport.parkNanos(
+                    backoff.jitteredDelayNanos(attempt - 1, ThreadLocalRandom.current()));
+        }
+    }
+}
