@@ -50,6 +50,42 @@
             <groupId>info.picocli</groupId>
             <artifactId>picocli</artifactId>
         </dependency>
+        <!-- Backups in S3, over the JDK's HTTP client. Web identities and assumed roles need STS. -->
+        <dependency>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>s3</artifactId>
+            <version>${aws-sdk.version}</version>
+            <exclusions>
+                <exclusion>
+                    <groupId>software.amazon.awssdk</groupId>
+                    <artifactId>apache5-client</artifactId>
+                </exclusion>
+                <exclusion>
+                    <groupId>software.amazon.awssdk</groupId>
+                    <artifactId>netty-nio-client</artifactId>
+                </exclusion>
+            </exclusions>
+        </dependency>
+        <dependency>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>sts</artifactId>
+            <version>${aws-sdk.version}</version>
+            <exclusions>
+                <exclusion>
+                    <groupId>software.amazon.awssdk</groupId>
+                    <artifactId>apache5-client</artifactId>
+                </exclusion>
+                <exclusion>
+                    <groupId>software.amazon.awssdk</groupId>
+                    <artifactId>netty-nio-client</artifactId>
+                </exclusion>
+            </exclusions>
+        </dependency>
+        <dependency>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>url-connection-client</artifactId>
+            <version>${aws-sdk.version}</version>
+        </dependency>
     </dependencies>
 
     <build>
@@ -69,6 +105,28 @@
             </resource>
         </resources>
         <plugins>
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-surefire-plugin</artifactId>
+                <configuration>
+                    <!-- Tests of S3 must not use the developer's account or proxy. -->
+                    <excludedEnvironmentVariables>
+                        <name>AWS_CA_BUNDLE</name>
+                        <name>AWS_PROFILE</name>
+                        <name>AWS_SESSION_TOKEN</name>
+                        <name>AWS_WEB_IDENTITY_TOKEN_FILE</name>
+                        <name>AWS_CONTAINER_CREDENTIALS_FULL_URI</name>
+                        <name>AWS_CONTAINER_CREDENTIALS_RELATIVE_URI</name>
+                        <name>HTTP_PROXY</name>
+                        <name>HTTPS_PROXY</name>
+                        <name>http_proxy</name>
+                        <name>https_proxy</name>
+                    </excludedEnvironmentVariables>
+                    <environmentVariables>
+                        <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
+                    </environmentVariables>
+                </configuration>
+            </plugin>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-dependency-plugin</artifactId>

@@ -1,44 +1,157 @@
 package coterie.cli.backup;
 
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import coterie.config.FileProblem;
 import coterie.storage.lmdb.DurableFile;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/** A cluster backup in a directory. */
+/** A cluster backup in a directory. Only the owner can read what it creates. */
 record DirectoryStore(Path directory) implements BackupStore {
+
+    private static final String LOCK_FILE = ".lock";
+
+    /** What a mount point, or a command that failed or was killed, leaves in the directory. */
+    private static final Pattern LEFTOVER =
+            Pattern.compile(
+                    "lost\\+found|\\.work|\\.lock|backup\\.json\\.\\d+\\.part"
+                            + "|\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
 
     @Override
     public void prepareForBackup() throws IOException {
-        if (Files.exists(Files.createDirectories(directory).resolve(BackupManifest.NAME))) {
+        Path manifest = directory.resolve(BackupManifest.NAME);
+        if (Files.exists(manifest, NOFOLLOW_LINKS)) {
             throw new IOException(directory + " already contains a backup");
+        }
+        try {
+            createDirectories(directory);
+            Optional<String> foreign = firstForeignFile();
+            if (foreign.isPresent()) {
+                throw new IOException("it is not empty: it contains " + foreign.get());
+            }
+            Files.delete(createPartialFile(manifest));
+        } catch (IOException e) {
+            throw failure("write a backup to", directory, e);
+        }
+    }
+
+    private Optional<String> firstForeignFile() throws IOException {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.map(entry -> String.valueOf(entry.getFileName()))
+                    .filter(LEFTOVER.asMatchPredicate().negate())
+                    .min(String::compareTo);
         }
     }
 
     @Override
     public void put(String name, Path file) throws IOException {
-        Path target = directory.resolve(name);
-        Path parent = Files.createDirectories(Objects.requireNonNull(target.getParent()));
-        try (FileChannel channel = FileChannel.open(file, WRITE)) {
-            channel.force(true);
+        Path target = resolve(name);
+        try {
+            createDirectories(parent(target));
+            Path partial = createPartialFile(target);
+            try {
+                // A copy works across file systems, and does not inherit the file's permissions.
+                try (FileChannel channel = FileChannel.open(partial, WRITE)) {
+                    Files.copy(file, Channels.newOutputStream(channel));
+                    channel.force(true);
+                }
+                publish(partial, target);
+            } finally {
+                Files.deleteIfExists(partial);
+            }
+            DurableFile.syncDirectory(parent(target));
+        } catch (IOException e) {
+            throw failure("write", target, e);
         }
-        Files.move(file, target);
-        DurableFile.syncDirectory(parent);
+        Files.delete(file);
+    }
+
+    /** Unlike a rename, a link fails atomically if its name is taken. */
+    private void publish(Path partial, Path target) throws IOException {
+        try {
+            Files.createLink(target, partial);
+        } catch (FileSystemException | UnsupportedOperationException _) {
+            renameUnlessTaken(partial, target);
+        }
+    }
+
+    /** For file systems without hard links. The lock ends with its process, even if it is killed. */
+    void renameUnlessTaken(Path partial, Path target) throws IOException {
+        if (Files.exists(target, NOFOLLOW_LINKS)) {
+            throw new IOException("it already exists");
+        }
+        // A file lock does not exclude the threads of its own process.
+        synchronized (DirectoryStore.class) {
+            try (FileChannel lock = FileChannel.open(directory.resolve(LOCK_FILE), CREATE, WRITE);
+                    FileLock _ = lock.lock()) {
+                Files.move(partial, target);
+            } catch (FileAlreadyExistsException e) {
+                throw new IOException("it already exists", e);
+            }
+        }
+    }
+
+    /** A temporary file is readable only by its owner. */
+    private static Path createPartialFile(Path target) throws IOException {
+        return Files.createTempFile(parent(target), target.getFileName() + ".", ".part");
+    }
+
+    private static void createDirectories(Path path) throws IOException {
+        if (!Files.isDirectory(path)) {
+            if (!Files.exists(parent(path))) {
+                createDirectories(parent(path));
+            }
+            Files.createDirectories(
+                    path,
+                    PosixFilePermissions.asFileAttribute(
+                            PosixFilePermissions.fromString("rwx------")));
+            DurableFile.syncDirectory(parent(path));
+        }
     }
 
     @Override
     public InputStream open(String name) throws IOException {
-        return Files.newInputStream(directory.resolve(name));
+        Path file = resolve(name);
+        try {
+            return new NamedInputStream(file);
+        } catch (NoSuchFileException e) {
+            throw new NoSuchFileException(file.toString(), null, FileProblem.reason(e));
+        } catch (IOException e) {
+            throw failure("read", file, e);
+        }
     }
 
     @Override
     public void delete(String name) throws IOException {
-        Files.deleteIfExists(directory.resolve(name));
+        Path file = resolve(name);
+        try {
+            Files.deleteIfExists(file);
+            if (name.contains("/")) {
+                Files.deleteIfExists(parent(file));
+            }
+        } catch (DirectoryNotEmptyException _) {
+            // The directory is removed with its last file.
+        } catch (IOException e) {
+            throw failure("delete", file, e);
+        }
     }
 
     @Override
@@ -48,4 +161,46 @@ record DirectoryStore(Path directory) implements BackupStore {
 
     @Override
     public void close() {}
+
+    private Path resolve(String name) throws IOException {
+        if (!BackupStore.isValidName(name)) {
+            throw new IOException("'" + name + "' is not the name of a file in " + directory);
+        }
+        return directory.resolve(name);
+    }
+
+    private static Path parent(Path path) {
+        return Objects.requireNonNull(path.toAbsolutePath().getParent());
+    }
+
+    private static IOException failure(String action, Path path, IOException cause) {
+        return new IOException(
+                "cannot " + action + " " + path + ": " + FileProblem.reason(cause), cause);
+    }
+
+    /** The JDK's read errors do not name the file. */
+    private static final class NamedInputStream extends FilterInputStream {
+
+        private final Path file;
+
+        NamedInputStream(Path file) throws IOException {
+            super(Files.newInputStream(file));
+            this.file = file;
+        }
+
+        @Override
+        public int read() throws IOException {
+            byte[] buffer = new byte[1];
+            return read(buffer, 0, 1) < 0 ? -1 : buffer[0] & 0xff;
+        }
+
+        @Override
+        public int read(byte[] bytes, int from, int length) throws IOException {
+            try {
+                return in.read(bytes, from, length);
+            } catch (IOException e) {
+                throw failure("read", file, e);
+            }
+        }
+    }
 }

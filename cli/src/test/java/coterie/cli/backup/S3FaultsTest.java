@@ -1,0 +1,234 @@
+package coterie.cli.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import coterie.cli.testkit.S3Settings;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The S3 store with a faulty server, which grants only PutObject and GetObject. */
+@Tag("ci")
+class S3FaultsTest {
+
+    private static final String NAME = BackupManifest.NAME;
+    private static final String PATH = "/backups/" + NAME;
+
+    /** Each applies to one upload, or to one download of an object that exists. */
+    enum Fault {
+        NONE,
+        UNAVAILABLE,
+        CONFLICT,
+        LOST_RESPONSE,
+        NO_CONDITIONS,
+        IGNORED_CONDITION,
+        OTHER_WRITER,
+        STALL,
+        ONE_BYTE,
+        NO_BYTES,
+        IGNORED_RANGE
+    }
+
+    private record StoredObject(String text, String uploadId) {}
+
+    private final Map<String, StoredObject> objects = new ConcurrentHashMap<>();
+    private final Queue<Fault> uploadFaults = new ConcurrentLinkedQueue<>();
+    private final Queue<Fault> downloadFaults = new ConcurrentLinkedQueue<>();
+
+    @TempDir private Path work;
+    @AutoClose private S3Settings settings;
+    @AutoClose private BackupStore store;
+    private HttpServer server;
+
+    @BeforeEach
+    void start() throws IOException {
+        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", exchange -> {
+            switch (exchange.getRequestMethod()) {
+                case "PUT" -> onPut(exchange);
+                case "GET" -> onGet(exchange);
+                default -> reject(exchange, 403, "AccessDenied");
+            }
+        });
+        server.start();
+        settings = new S3Settings(server.getAddress().getPort());
+        store = new S3Store("backups", "", Duration.ofSeconds(2));
+    }
+
+    @AfterEach
+    void stop() {
+        server.stop(0);
+    }
+
+    private void onPut(HttpExchange exchange) throws IOException {
+        Fault fault = Objects.requireNonNullElse(uploadFaults.poll(), Fault.NONE);
+        String path = exchange.getRequestURI().getPath();
+        boolean isConditional = exchange.getRequestHeaders().containsKey("If-None-Match");
+        if (fault == Fault.STALL) {
+            return;
+        }
+        String text = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+        if (fault == Fault.OTHER_WRITER) {
+            objects.put(path, new StoredObject("other", "other"));
+        }
+        if (fault == Fault.UNAVAILABLE) {
+            reject(exchange, 503, "ServiceUnavailable");
+        } else if (fault == Fault.CONFLICT) {
+            reject(exchange, 409, "ConditionalRequestConflict");
+        } else if (fault == Fault.NO_CONDITIONS && isConditional) {
+            uploadFaults.add(fault);
+            reject(exchange, 501, "NotImplemented");
+        } else if (fault != Fault.IGNORED_CONDITION && isConditional && objects.containsKey(path)) {
+            reject(exchange, 412, "PreconditionFailed");
+        } else {
+            String id = exchange.getRequestHeaders().getFirst("x-amz-meta-coterie-upload");
+            objects.put(path, new StoredObject(text, id));
+            if (fault != Fault.LOST_RESPONSE) {
+                exchange.sendResponseHeaders(200, -1);
+            }
+            exchange.close();
+        }
+    }
+
+    private void onGet(HttpExchange exchange) throws IOException {
+        StoredObject object = objects.get(exchange.getRequestURI().getPath());
+        if (object == null) {
+            reject(exchange, 403, "AccessDenied");
+            return;
+        }
+        Fault fault = Objects.requireNonNullElse(downloadFaults.poll(), Fault.NONE);
+        byte[] bytes = object.text().getBytes(UTF_8);
+        String range = exchange.getRequestHeaders().getFirst("Range");
+        boolean isPartial = range != null && fault != Fault.IGNORED_RANGE;
+        int from = isPartial ? Integer.parseInt(range.replaceAll("\\D", "")) : 0;
+        int length = bytes.length - from;
+        if (isPartial) {
+            exchange.getResponseHeaders()
+                    .add(
+                            "Content-Range",
+                            "bytes " + from + "-" + (bytes.length - 1) + "/" + bytes.length);
+        }
+        exchange.getResponseHeaders().add("x-amz-meta-coterie-upload", object.uploadId());
+        exchange.sendResponseHeaders(isPartial ? 206 : 200, length == 0 ? -1 : length);
+        int sent =
+                switch (fault) {
+                    case NO_BYTES -> 0;
+                    case ONE_BYTE, STALL -> 1;
+                    default -> length;
+                };
+        if (length > 0) {
+            exchange.getResponseBody().write(bytes, from, sent);
+            exchange.getResponseBody().flush();
+        }
+        if (fault != Fault.STALL) {
+            exchange.close();
+        }
+    }
+
+    private static void reject(HttpExchange exchange, int status, String code) throws IOException {
+        byte[] body = ("<Error><Code>" + code + "</Code></Error>").getBytes(UTF_8);
+        exchange.sendResponseHeaders(status, body.length);
+        exchange.getResponseBody().write(body);
+        exchange.close();
+    }
+
+    private void put(String text) throws IOException {
+        store.put(NAME, Files.writeString(work.resolve("file"), text));
+    }
+
+    private String read() throws IOException {
+        try (InputStream in = store.open(NAME)) {
+            return new String(in.readAllBytes(), UTF_8);
+        }
+    }
+
+    @Test
+    void putObjectAndGetObjectSuffice() throws IOException {
+        store.prepareForBackup();
+        assertThatIOException().isThrownBy(this::read).withMessageContaining("missing file");
+        put("text");
+
+        assertThat(read()).isEqualTo("text");
+        assertThatIOException().isThrownBy(store::prepareForBackup);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"UNAVAILABLE", "CONFLICT", "LOST_RESPONSE", "NO_CONDITIONS", "STALL"})
+    void anUploadSucceedsDespiteAFault(Fault fault) throws IOException {
+        uploadFaults.add(fault);
+
+        put("text");
+
+        assertThat(read()).isEqualTo("text");
+    }
+
+    @Test
+    void aWriterThatLosesARaceFails() throws IOException {
+        uploadFaults.add(Fault.OTHER_WRITER);
+
+        assertThatIOException().isThrownBy(() -> put("text")).withMessageContaining("exists");
+        assertThat(read()).isEqualTo("other");
+    }
+
+    @Test
+    void aServerThatIgnoresTheConditionKeepsItsBackup() throws IOException {
+        put("first");
+        uploadFaults.add(Fault.IGNORED_CONDITION);
+
+        assertThatIOException().isThrownBy(() -> put("second")).withMessageContaining("exists");
+        assertThat(read()).isEqualTo("first");
+    }
+
+    @Test
+    void aDownloadIsResumedWhileItMakesProgress() throws IOException {
+        objects.put(PATH, new StoredObject("abcdefghijklmnopqrstuvwxyz", ""));
+        downloadFaults.add(Fault.STALL);
+        Stream.generate(() -> Fault.ONE_BYTE).limit(10).forEach(downloadFaults::add);
+
+        assertThat(read()).isEqualTo("abcdefghijklmnopqrstuvwxyz");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"NO_BYTES", "IGNORED_RANGE"})
+    void aDownloadThatCannotBeResumedFails(Fault fault) {
+        objects.put(PATH, new StoredObject("text", ""));
+        downloadFaults.add(Fault.ONE_BYTE);
+        Stream.generate(() -> fault).limit(S3Clients.MAX_ATTEMPTS - 1).forEach(downloadFaults::add);
+
+        assertThatIOException()
+                .isThrownBy(this::read)
+                .withMessageContaining("s3://backups/backup.json stopped after 1 bytes");
+    }
+
+    @Test
+    void anUnreachableEndpointIsReportedBeforeTheBackup() {
+        String endpoint = "http://localhost:" + server.getAddress().getPort();
+        server.stop(0);
+
+        assertThatIOException()
+                .isThrownBy(store::prepareForBackup)
+                .withMessageContainingAll("s3://backups at " + endpoint, "refused");
+    }
+}
