@@ -39,6 +39,8 @@ final class HelpText {
                             "lock"),
                     new Group(
                             "Import, export and back up",
+                            "backup-all",
+                            "restore-all",
                             "import",
                             "export",
                             "import-all",
