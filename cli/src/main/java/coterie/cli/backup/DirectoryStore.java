@@ -93,7 +93,9 @@ record DirectoryStore(Path directory) implements BackupStore {
         }
     }
 
-    /** For file systems without hard links. The lock ends with its process, even if it is killed. */
+    /**
+     * For file systems without hard links. The lock ends with its process, even if it is killed.
+     */
     void renameUnlessTaken(Path partial, Path target) throws IOException {
         if (Files.exists(target, NOFOLLOW_LINKS)) {
             throw new IOException("it already exists");

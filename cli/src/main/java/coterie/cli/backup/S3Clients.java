@@ -21,7 +21,9 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
-/** Configures the AWS SDK from the standard variables and profiles, for any S3-compatible server. */
+/**
+ * Configures the AWS SDK from the standard variables and profiles, for any S3-compatible server.
+ */
 final class S3Clients {
 
     static final int MAX_ATTEMPTS = 6;

@@ -215,6 +215,13 @@ final class S3Store implements BackupStore {
                         .map(url -> " at " + url.toString().replaceFirst("//.*@", "//"))
                         .orElse("");
         return new IOException(
-                "cannot " + action + " " + describe(name) + endpoint + ": " + S3Problem.reason(cause), cause);
+                "cannot "
+                        + action
+                        + " "
+                        + describe(name)
+                        + endpoint
+                        + ": "
+                        + S3Problem.reason(cause),
+                cause);
     }
 }

@@ -65,13 +65,15 @@ class S3FaultsTest {
     @BeforeEach
     void start() throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.createContext("/", exchange -> {
-            switch (exchange.getRequestMethod()) {
-                case "PUT" -> onPut(exchange);
-                case "GET" -> onGet(exchange);
-                default -> reject(exchange, 403, "AccessDenied");
-            }
-        });
+        server.createContext(
+                "/",
+                exchange -> {
+                    switch (exchange.getRequestMethod()) {
+                        case "PUT" -> onPut(exchange);
+                        case "GET" -> onGet(exchange);
+                        default -> reject(exchange, 403, "AccessDenied");
+                    }
+                });
         server.start();
         settings = new S3Settings(server.getAddress().getPort());
         store = new S3Store("backups", "", Duration.ofSeconds(2));
@@ -220,6 +222,19 @@ class S3FaultsTest {
         assertThatIOException()
                 .isThrownBy(this::read)
                 .withMessageContaining("s3://backups/backup.json stopped after 1 bytes");
+    }
+
+    @Test
+    void missingCredentialsAreReportedWithoutTheSecretsOfOtherProfiles() throws IOException {
+        String profile = "[other]\naws_access_key_id=a\naws_secret_access_key=other-secret\n";
+        Path file = Files.writeString(work.resolve("credentials"), profile);
+        settings.set("aws.sharedCredentialsFile", file.toString());
+        settings.set("aws.accessKeyId", "");
+
+        assertThatIOException()
+                .isThrownBy(store::prepareForBackup)
+                .withMessageContaining("no credentials were found")
+                .withMessageNotContaining("other-secret");
     }
 
     @Test

@@ -3,8 +3,12 @@ package coterie.cli.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.S3Settings;
 import coterie.cli.testkit.SeaweedFs;
+import coterie.cli.testkit.TestTables;
+import coterie.config.SettingSources;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.UUID;
@@ -33,6 +37,30 @@ class S3StoreTest extends BackupStoreContract {
     @Override
     String newLocation() {
         return "s3://" + SeaweedFs.BUCKET + "/" + UUID.randomUUID() + "/café 12:00+01";
+    }
+
+    @Test
+    void theCommandsBackUpAndRestoreACluster() throws Exception {
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(work, 1, new SettingSources()).awaitClusterId()) {
+            cluster.run(0, "put", "carts", "ann", "tea").assertSuccess();
+            TestTables.create(cluster.api(0), "orders", 3);
+
+            cluster.run(0, "backup-all", location).assertSuccess();
+            cluster.run(0, "restore-all", location, "--bucket=carts", "--as=copy").assertSuccess();
+            cluster.run(0, "restore-all", location, "--table=orders", "--as=old").assertSuccess();
+
+            assertThat(cluster.run(0, "get", "copy", "ann").assertSuccess()).contains("tea");
+            assertThat(TestTables.countItems(cluster.api(0), "old")).isEqualTo(3);
+            settings.set("aws.secretAccessKey", "wrong-secret");
+            for (String command : new String[] {"backup-all", "restore-all"}) {
+                CliResult result = cluster.run(0, command, location);
+                assertThat(result.err())
+                        .contains(location, "SignatureDoesNotMatch")
+                        .doesNotContain("wrong-secret", "paused");
+                assertThat(result.status()).isEqualTo(1);
+            }
+        }
     }
 
     @ParameterizedTest

@@ -99,7 +99,8 @@ public final class SeaweedFs implements AutoCloseable {
         process.destroyForcibly().onExit().join();
         // No option moves these sockets.
         for (int i = 0; i < SERVICES.size(); i++) {
-            String name = "seaweedfs-%s-grpc-%s.sock".formatted(SERVICES.get(i), ports.get(2 * i + 1));
+            String name =
+                    "seaweedfs-%s-grpc-%s.sock".formatted(SERVICES.get(i), ports.get(2 * i + 1));
             Files.deleteIfExists(Path.of("/tmp", name));
         }
     }

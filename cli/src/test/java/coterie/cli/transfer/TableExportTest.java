@@ -101,14 +101,17 @@ class TableExportTest {
         List<String> scans = new CopyOnWriteArrayList<>();
         HttpServer node =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        node.createContext("/", exchange -> {
-            String request = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
-            boolean isScan = request.contains("\"ConsistentRead\":true") && scans.add(request);
-            exchange.sendResponseHeaders(!isScan || scans.size() == 2 ? 200 : 500, 0);
-            exchange.getResponseBody()
-                    .write("{\"Items\":[{}],\"LastEvaluatedKey\":{}}".getBytes(UTF_8));
-            exchange.close();
-        });
+        node.createContext(
+                "/",
+                exchange -> {
+                    String request = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+                    boolean isScan =
+                            request.contains("\"ConsistentRead\":true") && scans.add(request);
+                    exchange.sendResponseHeaders(!isScan || scans.size() == 2 ? 200 : 500, 0);
+                    exchange.getResponseBody()
+                            .write("{\"Items\":[{}],\"LastEvaluatedKey\":{}}".getBytes(UTF_8));
+                    exchange.close();
+                });
         node.start();
         DynamoClient client =
                 new DynamoClient(new ApiClient("http://127.0.0.1:" + node.getAddress().getPort()));
