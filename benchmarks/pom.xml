@@ -174,6 +174,7 @@
                                 <configuration>
                                     <outputDirectory>${launcher.directory}</outputDirectory>
                                     <includeScope>runtime</includeScope>
+                                    <excludeGroupIds>software.amazon</excludeGroupIds>
                                 </configuration>
                             </execution>
                         </executions>

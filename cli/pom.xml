@@ -111,6 +111,7 @@
                 <configuration>
                     <!-- Tests of S3 must not use the developer's account or proxy. -->
                     <excludedEnvironmentVariables>
+                        <name>AWS_ACCESS_KEY_ID</name>
                         <name>AWS_CA_BUNDLE</name>
                         <name>AWS_PROFILE</name>
                         <name>AWS_SESSION_TOKEN</name>
@@ -243,6 +244,19 @@
                                 <configuration>
                                     <outputDirectory>${launcher.directory}</outputDirectory>
                                     <includeScope>runtime</includeScope>
+                                    <excludeGroupIds>software.amazon</excludeGroupIds>
+                                </configuration>
+                            </execution>
+                            <execution>
+                                <id>gather-s3-jars</id>
+                                <phase>process-classes</phase>
+                                <goals>
+                                    <goal>copy-dependencies</goal>
+                                </goals>
+                                <configuration>
+                                    <outputDirectory>${launcher.directory}/s3</outputDirectory>
+                                    <includeScope>runtime</includeScope>
+                                    <includeGroupIds>software.amazon</includeGroupIds>
                                 </configuration>
                             </execution>
                         </executions>

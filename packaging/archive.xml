@@ -77,6 +77,17 @@
             <outputDirectory>lib/node</outputDirectory>
             <useProjectArtifact>false</useProjectArtifact>
             <fileMode>0644</fileMode>
+            <excludes>
+                <exclude>software.amazon.awssdk:*</exclude>
+            </excludes>
+        </dependencySet>
+        <dependencySet>
+            <outputDirectory>lib/node/s3</outputDirectory>
+            <useProjectArtifact>false</useProjectArtifact>
+            <fileMode>0644</fileMode>
+            <includes>
+                <include>software.amazon.awssdk:*</include>
+            </includes>
         </dependencySet>
     </dependencySets>
 </assembly>

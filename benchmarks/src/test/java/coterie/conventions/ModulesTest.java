@@ -177,6 +177,17 @@ class ModulesTest {
     }
 
     @Test
+    void onlyS3ClassesDependOnAwsSdk() {
+        noClasses()
+                .that()
+                .haveNameNotMatching("coterie\\.cli\\.backup\\.S3.*")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("software.amazon..")
+                .check(productionClasses);
+    }
+
+    @Test
     void replicationDoesNotDependOnStorageInternals() {
         noClasses()
                 .that(inModule("replication"))

@@ -369,6 +369,19 @@ class LauncherTest {
     }
 
     @Test
+    void onlyClusterBackupCommandsGetTheS3Client() throws Exception {
+        Path root = builtProject();
+        Path jars = root.resolve("target/launcher/node");
+        Path s3 = Files.createFile(Files.createDirectory(jars.resolve("s3")).resolve("s3.jar"));
+
+        assertThat(launchWithFakeJdk(root, "serve").out()).doesNotContain("s3.jar");
+        for (String command : List.of("backup-all", "restore-all")) {
+            assertThat(launchWithFakeJdk(root, command).out().lines())
+                    .contains(jars.resolve("node.jar") + ":" + s3);
+        }
+    }
+
+    @Test
     void toolJarsAreNotOnNodeClassPath() throws Exception {
         Path root = builtProject();
         assertThat(launchWithFakeJdk(root, "dev").out()).doesNotContain("tools.jar");

@@ -94,14 +94,16 @@ class PackagesTest {
                 .hasSizeGreaterThan(100)
                 .filteredOn(Files::notExists)
                 .isEmpty();
+        assertThat(home.resolve("lib/node")).isDirectoryNotContaining("glob:**/aws-*.jar");
+        assertThat(home.resolve("lib/node/s3")).isDirectoryContaining("glob:**/aws-*.jar");
         String licences = Files.readString(home.resolve("licenses/THIRD-PARTY.txt"));
-        try (Stream<Path> jars = Files.list(home.resolve("lib/node"))) {
+        try (Stream<Path> jars = Files.walk(home.resolve("lib/node"))) {
             List<String> names =
-                    jars.map(jar -> jar.getFileName().toString().replaceFirst("-\\d.*", ""))
+                    jars.filter(Files::isRegularFile).map(jar -> jar.getFileName().toString().replaceFirst("-\\d.*", ""))
                             .toList();
             assertThat(names)
-                    .contains("lmdbjava", "coterie-dynamodb")
-                    .noneMatch(name -> name.matches("jmh.*|junit.*|aws.*"))
+                    .contains("lmdbjava", "coterie-dynamodb", "s3")
+                    .noneMatch(name -> name.matches("jmh.*|junit.*|dynamodb.*|apache5.*"))
                     .allMatch(licences::contains);
             assumeTrue(
                     Files.exists(Shell.PACKAGING_DIRECTORY.resolve("target/bom.json")),
