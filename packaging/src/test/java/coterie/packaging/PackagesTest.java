@@ -99,7 +99,8 @@ class PackagesTest {
         String licences = Files.readString(home.resolve("licenses/THIRD-PARTY.txt"));
         try (Stream<Path> jars = Files.walk(home.resolve("lib/node"))) {
             List<String> names =
-                    jars.filter(Files::isRegularFile).map(jar -> jar.getFileName().toString().replaceFirst("-\\d.*", ""))
+                    jars.filter(Files::isRegularFile)
+                            .map(jar -> jar.getFileName().toString().replaceFirst("-\\d.*", ""))
                             .toList();
             assertThat(names)
                     .contains("lmdbjava", "coterie-dynamodb", "s3")
