@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
             "Measures three 'serve' processes over HTTP: warm-up, the cost of siblings and"
                     + " feeds, the DynamoDB API, value sizes, key counts (also with a page"
                     + " cache smaller than the data), latency against rate, overload, a dead node,"
-                    + " and recovery after an absence, a crash or a lost disk."
+                    + " recovery after an absence, a crash or a lost disk, and backups."
                     + " It starts and stops the nodes itself.",
             "Percentiles are those of successful requests, and count from when a request was due."
                     + " 'server µs' is the CPU time of all nodes per request, and 'client µs' that of"
@@ -47,7 +47,9 @@ public final class EndToEndCommand extends BenchmarkCommand {
         overload,
         dead,
         absence,
-        recovery
+        recovery,
+        pause,
+        backup
     }
 
     @Option(
@@ -147,6 +149,12 @@ public final class EndToEndCommand extends BenchmarkCommand {
         }
         if (isSelected(Experiment.recovery)) {
             sections.add(new RecoveryExperiment(testbed).measureCrashAndRefill());
+        }
+        if (isSelected(Experiment.pause)) {
+            sections.add(new BackupExperiment(testbed).measurePause());
+        }
+        if (isSelected(Experiment.backup)) {
+            sections.add(new BackupExperiment(testbed).measureSizes());
         }
         return sections;
     }

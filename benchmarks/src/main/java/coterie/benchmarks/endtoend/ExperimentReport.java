@@ -56,8 +56,10 @@ final class ExperimentReport {
         for (ExperimentResult section : sections) {
             out.printf("%n**%s**%n%n", section.title());
             section.notes().forEach(note -> out.println("- " + note));
-            out.println();
-            table.printMarkdown(section.rows(), out);
+            if (!section.rows().isEmpty()) {
+                out.println();
+                table.printMarkdown(section.rows(), out);
+            }
         }
     }
 

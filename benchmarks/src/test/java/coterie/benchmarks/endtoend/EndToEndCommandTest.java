@@ -62,6 +62,18 @@ class EndToEndCommandTest {
     @Tag("long")
     @Tag("processes")
     @Test
+    void backupsAreMeasured() {
+        String launcher = String.join(",", ClassPathLauncher.command());
+        int status = command.run("--launcher=" + launcher, "--tiny", "--only=pause,backup");
+        assertThat(status).as(command.err()).isZero();
+        assertThat(command.out())
+                .containsPattern("the pause took \\d+ ms")
+                .containsPattern("1,000 keys: backup-all [\\d.]+ s and [1-9]\\d* MiB");
+    }
+
+    @Tag("long")
+    @Tag("processes")
+    @Test
     void recoveryIsMeasured() {
         String launcher = String.join(",", ClassPathLauncher.command());
         int status = command.run("--launcher=" + launcher, "--tiny", "--only=absence,recovery");
