@@ -9,17 +9,22 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +49,7 @@ public final class LocalCluster {
     private final HostContext host;
     private final Map<NodeId, NodeIdentity> identities = new TreeMap<>();
     private final Map<NodeId, Server> running = new TreeMap<>();
+    private volatile SortedSet<NodeId> isolated = Collections.emptySortedSet();
 
     /**
      * Creates the cluster without starting it.
@@ -151,7 +157,11 @@ public final class LocalCluster {
 
     private Server start(NodeIdentity identity) throws StartException {
         Server server =
-                Server.start(identity, settings, host.with(_ -> stopInBackground(identity.id())));
+                Server.start(
+                        identity,
+                        settings,
+                        host.with(_ -> stopInBackground(identity.id())),
+                        blockedPeersOf(identity.id()));
         synchronized (running) {
             running.put(identity.id(), server);
         }
@@ -245,6 +255,28 @@ public final class LocalCluster {
         if (identity != null && runningServer(id) == null) {
             start(identity).awaitReady();
         }
+    }
+
+    /**
+     * Cuts the nodes off from all other members, also across their restarts. They still reach each
+     * other, and clients reach every node. This replaces any earlier network partition, so an empty
+     * set heals it.
+     */
+    public void isolate(Set<NodeId> nodes) {
+        isolated = Collections.unmodifiableSortedSet(new TreeSet<>(nodes));
+        synchronized (running) {
+            running.forEach((id, server) -> server.blockPeers(blockedPeersOf(id)));
+        }
+    }
+
+    /** The nodes that {@link #isolate} has cut off. */
+    public SortedSet<NodeId> isolated() {
+        return isolated;
+    }
+
+    private Predicate<NodeId> blockedPeersOf(NodeId node) {
+        Set<NodeId> side = isolated;
+        return side.isEmpty() ? _ -> false : peer -> side.contains(peer) != side.contains(node);
     }
 
     /** Stops all nodes gracefully. */

@@ -38,6 +38,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -191,6 +192,13 @@ public final class Server {
      */
     public static Server start(NodeIdentity identity, Settings settings, HostContext host)
             throws StartException {
+        return start(identity, settings, host, _ -> false);
+    }
+
+    /** Starts a node that is cut off from some peers from the beginning. */
+    static Server start(
+            NodeIdentity identity, Settings settings, HostContext host, Predicate<NodeId> isBlocked)
+            throws StartException {
         NodeIdentity resolvedIdentity = EphemeralPort.assign(identity);
         NodeSecurity security = new NodeSecurity(resolvedIdentity, settings.security());
         LockedDirectory directory = LmdbStorage.lock(resolvedIdentity);
@@ -210,6 +218,7 @@ public final class Server {
             server =
                     new Server(
                             resolvedIdentity, settings, storage, bootstrap, host, security, vertx);
+            server.blockPeers(isBlocked);
             server.bind();
             return server;
         } catch (StartException | RuntimeException e) {
@@ -335,6 +344,11 @@ public final class Server {
     /** Like {@link #awaitReady()}, but never treats the given running members as absent. */
     boolean awaitReady(Set<NodeId> running) throws InterruptedException {
         return readiness.await(running);
+    }
+
+    /** See {@link PeerTransport#blockPeers}. */
+    void blockPeers(Predicate<NodeId> isBlocked) {
+        transport.blockPeers(isBlocked);
     }
 
     public NodeId id() {

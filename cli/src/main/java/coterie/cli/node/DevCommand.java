@@ -3,14 +3,11 @@ package coterie.cli.node;
 import coterie.cli.command.ExitStatus;
 import coterie.cli.command.Subcommand;
 import coterie.cli.output.StandardOutput;
-import coterie.cli.output.TextTable;
 import coterie.config.FileProblem;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
-import coterie.ring.NodeId;
 import coterie.server.LocalCluster;
-import coterie.server.Server;
 import coterie.server.StartException;
 import coterie.telemetry.Logging;
 import java.io.BufferedReader;
@@ -36,7 +33,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Runs a whole cluster in one process, for development.",
             "The nodes n1, n2, … listen on 127.0.0.1 only.",
-            "It reads these commands from standard input: kill NODE, start NODE, status, quit."
+            "It reads these commands from standard input: " + DevPrompt.COMMANDS + "."
         },
         footer = "coterie dev --nodes 3 --data cluster",
         mixinStandardHelpOptions = true,
@@ -46,7 +43,6 @@ public final class DevCommand implements Subcommand {
 
     private static final int MAX_NODES = 64;
     private static final int MAX_PORT = 65_535;
-    private static final String PROMPT_COMMANDS = "kill NODE, start NODE, status, quit";
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -145,7 +141,7 @@ public final class DevCommand implements Subcommand {
                 Commands to type here: %3$s (for example: kill n1)
 
                 """,
-                urls.getFirst(), urls.getLast(), PROMPT_COMMANDS);
+                urls.getFirst(), urls.getLast(), DevPrompt.COMMANDS);
     }
 
     private Path createTempDirectory() {
@@ -173,74 +169,16 @@ public final class DevCommand implements Subcommand {
                     shutdown.request();
                     return;
                 }
-                runCommand(line.strip(), cluster);
+                if (!line.isBlank()) {
+                    System.out.println(new DevPrompt(cluster).run(line.strip()));
+                    System.out.flush();
+                }
             }
         } catch (IOException e) {
             System.err.println("coterie: standard input cannot be read: " + e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-    }
-
-    private static void runCommand(String line, LocalCluster cluster) throws InterruptedException {
-        String[] words = line.split("\\s+", -1);
-        String name = words.length == 2 ? words[1] : "";
-        NodeId node =
-                cluster.nodes().stream()
-                        .filter(id -> id.value().equals(name))
-                        .findFirst()
-                        .orElse(null);
-        boolean needsNode = words[0].equals("kill") || words[0].equals("start");
-        if (line.isEmpty()) {
-            return;
-        }
-        if (words[0].equals("status") && words.length == 1) {
-            status(cluster).forEach(System.out::println);
-        } else if (needsNode && node == null) {
-            System.out.println("name one of the nodes " + cluster.nodes());
-        } else if (words[0].equals("kill") && node != null) {
-            kill(node, cluster);
-        } else if (words[0].equals("start") && node != null) {
-            start(node, cluster);
-        } else {
-            System.out.println("commands: " + PROMPT_COMMANDS);
-        }
-        System.out.flush();
-    }
-
-    private static void kill(NodeId node, LocalCluster cluster) {
-        if (cluster.runningServer(node) == null) {
-            System.out.println(node + " is not running");
-        } else {
-            cluster.kill(node);
-            System.out.println("killed " + node);
-        }
-    }
-
-    private static void start(NodeId node, LocalCluster cluster) throws InterruptedException {
-        if (cluster.runningServer(node) != null) {
-            System.out.println(node + " is already running");
-            return;
-        }
-        try {
-            cluster.start(node);
-            System.out.println("started " + node);
-        } catch (StartException e) {
-            System.out.println("cannot start " + node + ": " + e.getMessage());
-        }
-    }
-
-    private static List<String> status(LocalCluster cluster) {
-        List<NodeId> nodes = cluster.nodes();
-        return new TextTable<>(nodes)
-                .column("NODE", NodeId::value)
-                .column("STATE", node -> state(cluster.runningServer(node)))
-                .column("HTTP", node -> cluster.urls().get(nodes.indexOf(node)))
-                .lines();
-    }
-
-    private static String state(@Nullable Server server) {
-        return server == null ? "killed" : server.isReady() ? "serving" : "starting";
     }
 
     private static void deleteRecursively(Path directory) {

@@ -55,6 +55,10 @@ public final class EmbeddedCluster implements AutoCloseable {
         return this;
     }
 
+    public LocalCluster localCluster() {
+        return cluster;
+    }
+
     public String url(int node) {
         return cluster.urls().get(node);
     }

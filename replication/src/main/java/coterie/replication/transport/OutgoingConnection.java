@@ -142,6 +142,15 @@ final class OutgoingConnection {
         }
     }
 
+    /** Disconnects from a peer that is now blocked, or reconnects to one that no longer is. */
+    void onBlockedPeersChanged() {
+        if (!peer.isBlocked()) {
+            retry();
+        } else if (socket != null) {
+            disconnectAndRetry("it is cut off by a simulated network partition");
+        }
+    }
+
     /** Writes the queued messages, then closes permanently. */
     Future<Void> close() {
         NetSocketInternal activeSocket = socket;
@@ -178,6 +187,10 @@ final class OutgoingConnection {
         }
         socket = newSocket;
         state = State.HANDSHAKING;
+        if (peer.isBlocked()) {
+            onBlockedPeersChanged();
+            return;
+        }
         reader = new FrameReader();
         newSocket.exceptionHandler(failure -> onFailure(newSocket, failure));
         newSocket.closeHandler(_ -> onClosed(newSocket));

@@ -129,6 +129,11 @@ final class Peer {
         return retired;
     }
 
+    /** See {@link PeerTransport#blockPeers}. */
+    boolean isBlocked() {
+        return peers.isBlocked(id);
+    }
+
     /** Called when an outgoing connection has passed the handshake. */
     synchronized void onOutgoingOpened(Greeting peerGreeting) {
         if (retired) {
@@ -174,7 +179,7 @@ final class Peer {
     }
 
     void onMessage(Message message) {
-        if (!retired) {
+        if (!retired && !isBlocked()) {
             peers.notifyReceived(id, message);
         }
     }

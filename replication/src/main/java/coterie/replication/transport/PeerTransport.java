@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -182,6 +183,15 @@ public final class PeerTransport {
         if (peer != null) {
             peer.setAlternateAddress(address, false);
         }
+    }
+
+    /**
+     * Simulates a network partition: this node keeps no connection to the selected peers, and
+     * ignores their messages. Thread-safe.
+     */
+    public void blockPeers(Predicate<NodeId> isBlocked) {
+        peers.setBlocked(isBlocked);
+        shards.forEach(ShardLoop::onBlockedPeersChanged);
     }
 
     /** Sets the handler for requests from non-members. Until then, such requests are rejected. */

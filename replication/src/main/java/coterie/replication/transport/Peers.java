@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The registry of a node's current peers and their listeners. Thread-safe. */
@@ -25,6 +26,7 @@ final class Peers {
     private volatile @Nullable PeerListener listener;
     private volatile @Nullable NonMemberListener nonMemberListener;
     private volatile @Nullable ClusterId clusterId;
+    private volatile Predicate<NodeId> isBlocked = _ -> false;
     private volatile ClusterVersion requiredVersion = ClusterVersion.V0_1;
 
     /** An immutable snapshot of the current peers and the former members. */
@@ -64,6 +66,14 @@ final class Peers {
             }
         });
         snapshot = new MemberSnapshot(newPeers, Set.copyOf(formerMembers));
+    }
+
+    void setBlocked(Predicate<NodeId> condition) {
+        isBlocked = condition;
+    }
+
+    boolean isBlocked(NodeId id) {
+        return isBlocked.test(id);
     }
 
     void setClusterId(@Nullable ClusterId id) {

@@ -105,6 +105,11 @@ public final class ShardLoop {
         }
     }
 
+    /** Thread-safe. */
+    void onBlockedPeersChanged() {
+        execute(() -> connections.values().forEach(OutgoingConnection::onBlockedPeersChanged));
+    }
+
     /**
      * The peer addresses of all connections, whether or not they are established. Call it on this
      * loop only.

@@ -1,0 +1,103 @@
+package coterie.cli.node;
+
+import coterie.cli.output.TextTable;
+import coterie.ring.NodeId;
+import coterie.server.LocalCluster;
+import coterie.server.Server;
+import coterie.server.StartException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the commands that a user types into {@code coterie dev}, except {@code quit}. */
+record DevPrompt(LocalCluster cluster) {
+
+    static final String COMMANDS = "kill NODE, start NODE, partition NODE…, heal, status, quit";
+
+    /** Returns the text to print. */
+    String run(String line) throws InterruptedException {
+        List<String> words = List.of(line.split("\\s+", -1));
+        List<String> names = words.subList(1, words.size());
+        List<NodeId> nodes =
+                cluster.nodes().stream().filter(id -> names.contains(id.value())).toList();
+        return switch (words.getFirst()) {
+            case "kill", "start" -> {
+                if (names.size() != 1 || nodes.size() != 1) {
+                    yield "name one of the nodes " + cluster.nodes();
+                }
+                yield words.getFirst().equals("kill")
+                        ? kill(nodes.getFirst())
+                        : start(nodes.getFirst());
+            }
+            case "partition" -> partition(names, nodes);
+            case String word when word.equals("heal") && names.isEmpty() -> heal();
+            case String word when word.equals("status") && names.isEmpty() -> status();
+            default -> "commands: " + COMMANDS;
+        };
+    }
+
+    private String kill(NodeId node) {
+        if (cluster.runningServer(node) == null) {
+            return node + " is not running";
+        }
+        cluster.kill(node);
+        return "killed " + node;
+    }
+
+    private String start(NodeId node) throws InterruptedException {
+        if (cluster.runningServer(node) != null) {
+            return node + " is already running";
+        }
+        try {
+            cluster.start(node);
+            return "started " + node;
+        } catch (StartException e) {
+            return "cannot start " + node + ": " + e.getMessage();
+        }
+    }
+
+    private String partition(List<String> names, List<NodeId> nodes) {
+        List<String> unknown = new ArrayList<>(names);
+        unknown.removeAll(nodes.stream().map(NodeId::value).toList());
+        if (!unknown.isEmpty() || nodes.isEmpty()) {
+            return (unknown.isEmpty() ? "" : "there is no node " + unknown.getFirst() + "; ")
+                    + "name some of the nodes "
+                    + cluster.nodes();
+        }
+        cluster.isolate(Set.copyOf(nodes));
+        return describePartition();
+    }
+
+    private String describePartition() {
+        return "cut off from the other nodes: "
+                + String.join(", ", cluster.isolated().stream().map(NodeId::value).toList());
+    }
+
+    private String heal() {
+        if (cluster.isolated().isEmpty()) {
+            return "there is no network partition";
+        }
+        cluster.isolate(Set.of());
+        return "healed";
+    }
+
+    private String status() {
+        List<NodeId> nodes = cluster.nodes();
+        List<String> lines =
+                new ArrayList<>(
+                        new TextTable<>(nodes)
+                                .column("NODE", NodeId::value)
+                                .column("STATE", node -> state(cluster.runningServer(node)))
+                                .column("HTTP", node -> cluster.urls().get(nodes.indexOf(node)))
+                                .lines());
+        if (!cluster.isolated().isEmpty()) {
+            lines.add(describePartition());
+        }
+        return String.join("\n", lines);
+    }
+
+    private static String state(@Nullable Server server) {
+        return server == null ? "killed" : server.isReady() ? "serving" : "starting";
+    }
+}

@@ -1,0 +1,42 @@
+package coterie.cli.node;
+
+import static coterie.cli.testkit.PartitionableCluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.cli.testkit.EmbeddedCluster;
+import coterie.config.SettingSources;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(120)
+class DevPromptTest {
+
+    @TempDir private Path directory;
+
+    @Test
+    void partitionSeparatesTheSidesAcrossARestartUntilItIsHealed() throws Exception {
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(directory, 3, new SettingSources()).awaitClusterId()) {
+            DevPrompt prompt = new DevPrompt(cluster.localCluster());
+            assertThat(prompt.run("heal")).isEqualTo("there is no network partition");
+            assertThat(prompt.run("partition")).isEqualTo("name some of the nodes [n1, n2, n3]");
+            assertThat(prompt.run("partition n1 n7")).startsWith("there is no node n7; ");
+            cluster.run(0, "put", "b", "before", "v", "--w", "all").assertSuccess();
+
+            assertThat(prompt.run("partition n1")).isEqualTo("cut off from the other nodes: n1");
+            cluster.run(1, "put", "b", "majority", "v").assertSuccess();
+            assertThat(cluster.run(0, "put", "b", "two", "v").err()).contains("quorum-not-met");
+            assertThat(prompt.run("kill n1")).isEqualTo("killed n1");
+            assertThat(prompt.run("start n1")).isEqualTo("started n1");
+            assertThat(prompt.run("status")).endsWith("\ncut off from the other nodes: n1");
+            assertThat(cluster.run(0, "get", "b", "majority").err()).contains("quorum-not-met");
+
+            assertThat(prompt.run("heal")).isEqualTo("healed");
+            await(
+                    "n1 reaches all replicas",
+                    () -> cluster.run(0, "get", "b", "majority", "--r", "all").status() == 0);
+        }
+    }
+}
