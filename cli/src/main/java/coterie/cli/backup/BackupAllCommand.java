@@ -205,11 +205,11 @@ public final class BackupAllCommand implements Subcommand {
     private static String describe(BackupManifest manifest) {
         return "%s keys and items at %s, %s"
                 .formatted(
-                        manifest.files().stream().mapToLong(BackupManifest.DataFile::lines).sum(),
+                        manifest.files().stream().mapToLong(BackupManifest.StoredFile::lines).sum(),
                         manifest.takenAt(),
                         PlanText.formatBytes(
                                 manifest.files().stream()
-                                        .mapToLong(BackupManifest.DataFile::bytes)
+                                        .mapToLong(BackupManifest.StoredFile::bytes)
                                         .sum()));
     }
 

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ProblemException;
-import coterie.cli.backup.BackupManifest.DataFile;
 import coterie.cli.backup.BackupManifest.Kind;
+import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.cli.records.LookaheadReader;
 import coterie.cli.records.RecordReader;
 import coterie.cli.transfer.ImportedLine;
@@ -44,7 +44,7 @@ final class BackupCheck {
     }
 
     /** Verifies lengths and checksums. */
-    void checkBytes(List<DataFile> files) {
+    void checkBytes(List<StoredFile> files) {
         check(files, false);
     }
 
@@ -77,10 +77,10 @@ final class BackupCheck {
         }
     }
 
-    private void check(List<DataFile> files, boolean parsesLines) {
+    private void check(List<StoredFile> files, boolean parsesLines) {
         Progress progress =
-                new Progress("verifying", files.stream().mapToLong(DataFile::bytes).sum());
-        for (DataFile file : files) {
+                new Progress("verifying", files.stream().mapToLong(StoredFile::bytes).sum());
+        for (StoredFile file : files) {
             try (VerifyingStream in = VerifyingStream.open(store, file, progress::add)) {
                 List<String> lineProblems = parsesLines ? findBadLine(file, in) : List.of();
                 // A wrong checksum explains a bad line, so it takes precedence.
@@ -101,7 +101,7 @@ final class BackupCheck {
     }
 
     /** Returns the first problem, if there is one. */
-    private List<String> findBadLine(DataFile file, InputStream in) throws IOException {
+    private List<String> findBadLine(StoredFile file, InputStream in) throws IOException {
         String name = store.describe(file.name());
         long lines = 0;
         try {
@@ -122,7 +122,7 @@ final class BackupCheck {
                                 .formatted(name, lines, file.lines()));
     }
 
-    private void parse(DataFile file, RecordReader.InputRecord line) {
+    private void parse(StoredFile file, RecordReader.InputRecord line) {
         if (file.kind() == Kind.TABLE) {
             try {
                 JsonNode item =

@@ -27,7 +27,7 @@ record BackupManifest(
         List<String> missingMembers,
         SortedMap<String, JsonNode> buckets,
         SortedMap<String, TableDefinition> tables,
-        List<DataFile> files) {
+        List<StoredFile> files) {
 
     static final String NAME = "backup.json";
     static final int FORMAT = 1;
@@ -65,7 +65,8 @@ record BackupManifest(
      * @param bytes the length of the gzipped file
      * @param sha256 the digest of the gzipped file, in lower-case hexadecimal
      */
-    record DataFile(String name, Kind kind, String source, long bytes, long lines, String sha256) {}
+    record StoredFile(
+            String name, Kind kind, String source, long bytes, long lines, String sha256) {}
 
     /** What a file's lines are. */
     enum Kind {

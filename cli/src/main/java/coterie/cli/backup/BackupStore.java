@@ -53,6 +53,8 @@ interface BackupStore extends AutoCloseable {
     void put(String name, Path file) throws IOException;
 
     /**
+     * Opens a stored file.
+     *
      * @throws NoSuchFileException if there is no such file
      */
     InputStream open(String name) throws IOException;

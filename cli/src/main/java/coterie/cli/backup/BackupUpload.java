@@ -1,7 +1,7 @@
 package coterie.cli.backup;
 
-import coterie.cli.backup.BackupManifest.DataFile;
 import coterie.cli.backup.BackupManifest.Kind;
+import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.cli.records.LineBuffer;
 import coterie.config.FileProblem;
 import java.io.IOException;
@@ -41,7 +41,7 @@ final class BackupUpload implements AutoCloseable {
     private final long fileBytes;
     private final LineBuffer lines = new LineBuffer(FastGzip::new);
     private final Map<Source, OpenFile> openFiles = new LinkedHashMap<>();
-    private final List<DataFile> storedFiles = new ArrayList<>();
+    private final List<StoredFile> storedFiles = new ArrayList<>();
     private int fileCount;
     private boolean keepsFiles;
 
@@ -107,11 +107,11 @@ final class BackupUpload implements AutoCloseable {
         store.put(name, file.path);
         String sha256 = HexFormat.of().formatHex(digest.digest());
         storedFiles.add(
-                new DataFile(name, source.kind(), source.name(), bytes, file.lineCount, sha256));
+                new StoredFile(name, source.kind(), source.name(), bytes, file.lineCount, sha256));
     }
 
     /** Stores the last file of each bucket and table, and returns all files. */
-    List<DataFile> finishFiles() throws IOException {
+    List<StoredFile> finishFiles() throws IOException {
         Progress progress = new Progress("storing the last files", openFiles.size());
         for (Map.Entry<Source, OpenFile> file : openFiles.entrySet()) {
             put(file.getKey(), file.getValue());
@@ -119,7 +119,7 @@ final class BackupUpload implements AutoCloseable {
         }
         openFiles.clear();
         return storedFiles.stream()
-                .sorted(Comparator.comparing(DataFile::kind).thenComparing(DataFile::source))
+                .sorted(Comparator.comparing(StoredFile::kind).thenComparing(StoredFile::source))
                 .toList();
     }
 
@@ -168,7 +168,7 @@ final class BackupUpload implements AutoCloseable {
     /** Stops at the first failure, because each request to an unreachable store may time out. */
     private void deleteStoredFiles() {
         try {
-            for (DataFile file : storedFiles) {
+            for (StoredFile file : storedFiles) {
                 store.delete(file.name());
             }
         } catch (IOException e) {

@@ -1,8 +1,8 @@
 package coterie.cli.backup;
 
 import coterie.cli.api.ProblemException;
-import coterie.cli.backup.BackupManifest.DataFile;
 import coterie.cli.backup.BackupManifest.Kind;
+import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.cli.backup.BackupManifest.TableDefinition;
 import coterie.cli.records.ExportLine;
 import coterie.dynamodb.table.Table;
@@ -89,7 +89,7 @@ final class BackupWriter implements BackupReader.ItemVisitor {
     }
 
     private static BackupManifest manifest(
-            String id, List<BackupFile> nodeBackups, BackupReader reader, List<DataFile> files) {
+            String id, List<BackupFile> nodeBackups, BackupReader reader, List<StoredFile> files) {
         SortedMap<String, TableDefinition> tables = new TreeMap<>();
         for (Table table : reader.tables()) {
             tables.put(

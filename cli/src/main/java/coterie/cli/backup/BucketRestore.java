@@ -5,7 +5,7 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.ResponseJson;
-import coterie.cli.backup.BackupManifest.DataFile;
+import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.cli.options.KeyParameters;
 import coterie.cli.records.ExportLine;
 import coterie.cli.transfer.BucketImport;
@@ -81,7 +81,7 @@ final class BucketRestore implements RestoreTarget {
         return ResponseJson.parse(Json.bytes(ExportDocuments.properties(properties)));
     }
 
-    static KeySpacePath spaceOf(DataFile file) {
+    static KeySpacePath spaceOf(StoredFile file) {
         return file.kind() == BackupManifest.Kind.STRONG
                 ? KeySpacePath.STRONG
                 : KeySpacePath.ORDINARY;
@@ -138,13 +138,13 @@ final class BucketRestore implements RestoreTarget {
     }
 
     @Override
-    public boolean hasFile(DataFile file) {
+    public boolean hasFile(StoredFile file) {
         String marker = saved.get(file.name());
         return marker != null && marker.equals(readMarker(file, marker.split(" ", 2)[0]));
     }
 
     /** Returns the key's path and ETag, or null if it has no value. */
-    private @Nullable String readMarker(DataFile file, String path) {
+    private @Nullable String readMarker(StoredFile file, String path) {
         ApiClient.ApiResponse response = get(spaceOf(file), path);
         String etag = response.status() == 404 ? null : response.etag();
         return etag == null ? null : path + " " + etag;
@@ -173,7 +173,7 @@ final class BucketRestore implements RestoreTarget {
     }
 
     @Override
-    public long load(DataFile file, InputStream in) throws IOException {
+    public long load(StoredFile file, InputStream in) throws IOException {
         if (saved.get(STARTED) == null) {
             // Hours may have passed since the first check.
             if (!isEmpty()) {
@@ -211,7 +211,7 @@ final class BucketRestore implements RestoreTarget {
             this.space = space;
         }
 
-        boolean isComplete(DataFile file) {
+        boolean isComplete(StoredFile file) {
             return stored == file.lines();
         }
 

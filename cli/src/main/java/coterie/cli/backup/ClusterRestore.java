@@ -2,7 +2,7 @@ package coterie.cli.backup;
 
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
-import coterie.cli.backup.BackupManifest.DataFile;
+import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.shard.Backoff;
 import java.io.IOException;
@@ -39,7 +39,7 @@ final class ClusterRestore {
     private final Backoff backoff;
 
     /** The files that each target still needs. */
-    private final Map<RestoreTarget, List<DataFile>> pending = new LinkedHashMap<>();
+    private final Map<RestoreTarget, List<StoredFile>> pending = new LinkedHashMap<>();
 
     private final List<String> incompleteFiles = new ArrayList<>();
 
@@ -69,7 +69,7 @@ final class ClusterRestore {
         try (RestoreDirectory directory =
                 new RestoreDirectory(work, manifest.id(), cluster.id(), selection)) {
             plan(cluster, directory);
-            List<DataFile> files = pending.values().stream().flatMap(List::stream).toList();
+            List<StoredFile> files = pending.values().stream().flatMap(List::stream).toList();
             int finished = selection.files().size() - files.size();
             if (finished > 0) {
                 System.err.println(
@@ -84,7 +84,7 @@ final class ClusterRestore {
                 throw e.withSuffix("\nNothing was changed.");
             }
             prepare(cluster);
-            load(directory, files.stream().mapToLong(DataFile::bytes).sum());
+            load(directory, files.stream().mapToLong(StoredFile::bytes).sum());
             System.out.println("restored " + selection.summary());
             directory.deleteProgress();
         }
@@ -154,10 +154,10 @@ final class ClusterRestore {
             throws IOException, InterruptedException {
         Progress progress = new Progress("restoring", totalBytes);
         List<RestoreTarget> loaded = new ArrayList<>();
-        for (Map.Entry<RestoreTarget, List<DataFile>> files : pending.entrySet()) {
+        for (Map.Entry<RestoreTarget, List<StoredFile>> files : pending.entrySet()) {
             RestoreTarget target = files.getKey();
             boolean isComplete = true;
-            for (DataFile file : files.getValue()) {
+            for (StoredFile file : files.getValue()) {
                 isComplete &= load(target, file, directory.fetch(store, file), progress);
             }
             // An incomplete table stays without global indexes, so that it can be loaded again.
@@ -178,7 +178,7 @@ final class ClusterRestore {
     }
 
     /** Returns whether all lines were stored. */
-    private boolean load(RestoreTarget target, DataFile file, Path copy, Progress progress)
+    private boolean load(RestoreTarget target, StoredFile file, Path copy, Progress progress)
             throws IOException, InterruptedException {
         AtomicLong readBytes = new AtomicLong();
         LongConsumer onBytes =

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -136,12 +137,13 @@ final class ClusterSnapshot implements AutoCloseable {
             try {
                 results.add(member.getValue().join());
             } catch (CompletionException e) {
-                switch (e.getCause()) {
+                Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+                switch (cause) {
                     case ProblemException problem when problem.isAccessDenied() -> throw problem;
                     case ProblemException _, UnreachableException _ ->
-                            failures.add(member.getKey() + ": " + e.getCause().getMessage());
+                            failures.add(member.getKey() + ": " + cause.getMessage());
                     case RuntimeException other -> throw other;
-                    case null, default -> throw e;
+                    default -> throw e;
                 }
             }
         }

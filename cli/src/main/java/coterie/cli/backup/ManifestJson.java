@@ -135,7 +135,7 @@ final class ManifestJson {
 
     private static void requireValidFiles(BackupManifest manifest, String name) throws IOException {
         Set<String> names = new HashSet<>();
-        for (BackupManifest.DataFile file : manifest.files()) {
+        for (BackupManifest.StoredFile file : manifest.files()) {
             String entry = name + " lists the file '" + file.name() + "'";
             if (INVALID_FILE_NAME.matcher(file.name()).find()) {
                 throw new IOException(entry + ", which is not a name inside the backup");

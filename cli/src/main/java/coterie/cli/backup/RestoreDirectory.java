@@ -5,7 +5,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import coterie.cli.api.ProblemException;
-import coterie.cli.backup.BackupManifest.DataFile;
+import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.config.FileProblem;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -87,7 +87,7 @@ final class RestoreDirectory implements AutoCloseable {
     }
 
     /** Returns a verified copy of the file, which replaces the previous copy. */
-    Path fetch(BackupStore store, DataFile file) throws IOException {
+    Path fetch(BackupStore store, StoredFile file) throws IOException {
         Path copy = directory.resolve(COPY);
         try (VerifyingStream in = VerifyingStream.open(store, file, _ -> {});
                 OutputStream out = Files.newOutputStream(copy)) {

@@ -3,8 +3,8 @@ package coterie.cli.backup;
 import static java.util.stream.Collectors.groupingBy;
 
 import coterie.cli.api.ProblemException;
-import coterie.cli.backup.BackupManifest.DataFile;
 import coterie.cli.backup.BackupManifest.Kind;
+import coterie.cli.backup.BackupManifest.StoredFile;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +27,7 @@ record RestoreSelection(String takenAt, List<Entry> entries) {
      * @param source its name in the backup
      * @param target its name in the cluster
      */
-    record Entry(boolean isTable, String source, String target, List<DataFile> files) {
+    record Entry(boolean isTable, String source, String target, List<StoredFile> files) {
 
         /** Names the target in messages. */
         String title() {
@@ -47,10 +47,10 @@ record RestoreSelection(String takenAt, List<Entry> entries) {
             @Nullable String newName) {
         List<Entry> entries = new ArrayList<>();
         for (boolean isTable : List.of(false, true)) {
-            Map<String, List<DataFile>> files =
+            Map<String, List<StoredFile>> files =
                     manifest.files().stream()
                             .filter(file -> (file.kind() == Kind.TABLE) == isTable)
-                            .collect(groupingBy(DataFile::source));
+                            .collect(groupingBy(StoredFile::source));
             SortedSet<String> names = new TreeSet<>(files.keySet());
             names.addAll(isTable ? manifest.tables().keySet() : manifest.buckets().keySet());
             if (!buckets.isEmpty() || !tables.isEmpty()) {
@@ -87,7 +87,7 @@ record RestoreSelection(String takenAt, List<Entry> entries) {
         }
     }
 
-    List<DataFile> files() {
+    List<StoredFile> files() {
         return entries.stream().flatMap(entry -> entry.files().stream()).toList();
     }
 
@@ -105,7 +105,7 @@ record RestoreSelection(String takenAt, List<Entry> entries) {
     private long lineCount(boolean isTable) {
         return files().stream()
                 .filter(file -> (file.kind() == Kind.TABLE) == isTable)
-                .mapToLong(DataFile::lines)
+                .mapToLong(StoredFile::lines)
                 .sum();
     }
 

@@ -1,6 +1,6 @@
 package coterie.cli.backup;
 
-import coterie.cli.backup.BackupManifest.DataFile;
+import coterie.cli.backup.BackupManifest.StoredFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -14,7 +14,7 @@ interface RestoreTarget {
     List<String> findObstacles();
 
     /** Whether an earlier run has restored the file, and the target has not been deleted since. */
-    boolean hasFile(DataFile file);
+    boolean hasFile(StoredFile file);
 
     /** Sets the bucket's properties, or creates the table. */
     void prepare() throws IOException;
@@ -25,7 +25,7 @@ interface RestoreTarget {
      *
      * @return the number of lines that the target now has
      */
-    long load(DataFile file, InputStream in) throws IOException;
+    long load(StoredFile file, InputStream in) throws IOException;
 
     /** Applies the settings that must follow the data. */
     default void configure() {}

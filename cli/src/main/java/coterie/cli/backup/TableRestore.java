@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
-import coterie.cli.backup.BackupManifest.DataFile;
+import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.cli.backup.BackupManifest.TableDefinition;
 import coterie.cli.transfer.TableImport;
 import coterie.replication.membership.metadata.Grant;
@@ -98,7 +98,7 @@ final class TableRestore implements RestoreTarget {
     }
 
     @Override
-    public boolean hasFile(DataFile file) {
+    public boolean hasFile(StoredFile file) {
         return isResumed && saved.get(file.name()) != null;
     }
 
@@ -126,7 +126,7 @@ final class TableRestore implements RestoreTarget {
     }
 
     @Override
-    public long load(DataFile file, InputStream in) throws IOException {
+    public long load(StoredFile file, InputStream in) throws IOException {
         try (TableImport items =
                 new TableImport(client, entry.target(), true, TableImport.BACKOFF, _ -> {})) {
             items.importItems(in);

@@ -1,6 +1,6 @@
 package coterie.cli.backup;
 
-import coterie.cli.backup.BackupManifest.DataFile;
+import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.config.FileProblem;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,7 +17,7 @@ import java.util.function.LongConsumer;
 final class VerifyingStream extends InputStream {
 
     private final InputStream in;
-    private final DataFile file;
+    private final StoredFile file;
     private final String name;
     private final LongConsumer onBytes;
     private final MessageDigest digest = ManifestJson.sha256();
@@ -27,14 +27,14 @@ final class VerifyingStream extends InputStream {
      * @param name the file's name in messages
      * @param onBytes receives the length of each read
      */
-    VerifyingStream(InputStream in, DataFile file, String name, LongConsumer onBytes) {
+    VerifyingStream(InputStream in, StoredFile file, String name, LongConsumer onBytes) {
         this.in = in;
         this.file = file;
         this.name = name;
         this.onBytes = onBytes;
     }
 
-    static VerifyingStream open(BackupStore store, DataFile file, LongConsumer onBytes)
+    static VerifyingStream open(BackupStore store, StoredFile file, LongConsumer onBytes)
             throws IOException {
         String name = store.describe(file.name());
         try {

@@ -20,6 +20,8 @@ public final class BucketImport {
         void onDone(ImportedLine line, boolean wasWritten);
 
         /**
+         * Reports a record that was not stored.
+         *
          * @param line null if the record could not be parsed
          */
         void onRejected(@Nullable ImportedLine line, String reason);

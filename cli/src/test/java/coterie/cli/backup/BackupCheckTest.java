@@ -12,7 +12,7 @@ import static coterie.cli.backup.HandMadeBackup.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import coterie.cli.backup.BackupManifest.DataFile;
+import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.cli.testkit.CliResult;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -89,9 +89,9 @@ class BackupCheckTest {
                 .file(TABLE, "orders", "{\"Item\":{\"p\":{\"S\":\"text\"}}}")
                 .file(TABLE, "orders", line("a", text("1")))
                 .file(ORDINARY, "carts", keys(0, 2));
-        DataFile last = backup.files.removeLast();
+        StoredFile last = backup.files.removeLast();
         backup.files.add(
-                new DataFile(last.name(), ORDINARY, "carts", last.bytes(), 3, last.sha256()));
+                new StoredFile(last.name(), ORDINARY, "carts", last.bytes(), 3, last.sha256()));
         backup.finish();
 
         assertThat(failure())
@@ -146,7 +146,7 @@ class BackupCheckTest {
     @Test
     void aFileNameThatLeavesTheBackupIsRejected() throws IOException {
         for (String name : List.of("../a.gz", "id/../../a.gz", "/a.gz", "id\\..\\a.gz", "")) {
-            backup.files.set(0, new DataFile(name, ORDINARY, "carts", 0, 0, ""));
+            backup.files.set(0, new StoredFile(name, ORDINARY, "carts", 0, 0, ""));
             backup.finish();
 
             assertThat(failure()).contains("'" + name + "', which is not a name inside the backup");

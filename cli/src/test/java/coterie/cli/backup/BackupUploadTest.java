@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import coterie.cli.backup.BackupManifest.DataFile;
 import coterie.cli.backup.BackupManifest.Kind;
+import coterie.cli.backup.BackupManifest.StoredFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ class BackupUploadTest {
             }
 
             assertThat(upload.finishFiles())
-                    .extracting(DataFile::lines)
+                    .extracting(StoredFile::lines)
                     .containsExactly(3L, 3L, 1L);
         }
     }
@@ -43,7 +43,7 @@ class BackupUploadTest {
     void interleavedLinesBeyondTheBufferKeepTheirFileAndOrder() throws IOException {
         RecordingStore store = new RecordingStore(directory);
         List<String> lines = IntStream.range(0, 100).mapToObj(i -> i + " ".repeat(50_000)).toList();
-        List<DataFile> files = new ArrayList<>();
+        List<StoredFile> files = new ArrayList<>();
         try (BackupUpload upload = new BackupUpload("id", store, work, BackupUpload.FILE_BYTES)) {
             for (String line : lines) {
                 upload.add(Kind.ORDINARY, "b", line.getBytes(UTF_8));
@@ -54,8 +54,8 @@ class BackupUploadTest {
         }
 
         assertThat(work).isEmptyDirectory();
-        assertThat(files).extracting(DataFile::kind).containsExactly(Kind.ORDINARY, Kind.STRONG);
-        for (DataFile file : files) {
+        assertThat(files).extracting(StoredFile::kind).containsExactly(Kind.ORDINARY, Kind.STRONG);
+        for (StoredFile file : files) {
             byte[] stored = Files.readAllBytes(directory.resolve(file.name()));
             assertThat(file.bytes()).isEqualTo(stored.length);
             assertThat(file.sha256())

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
-import coterie.cli.backup.BackupManifest.DataFile;
 import coterie.cli.backup.BackupManifest.Kind;
+import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.TestTables;
@@ -94,9 +94,9 @@ class BackupWriterTest {
         assertThat(manifest.buckets()).containsOnlyKeys("b");
         assertThat(manifest.tables()).containsOnlyKeys("Orders", "empty");
         assertThat(manifest.tables().get("empty").timeToLiveAttribute()).isEqualTo("until");
-        List<DataFile> files = manifest.files();
-        assertThat(files).extracting(DataFile::kind).containsExactly(Kind.values());
-        assertThat(files).extracting(DataFile::source).containsExactly("b", "b", "Orders");
+        List<StoredFile> files = manifest.files();
+        assertThat(files).extracting(StoredFile::kind).containsExactly(Kind.values());
+        assertThat(files).extracting(StoredFile::source).containsExactly("b", "b", "Orders");
         assertThat(withoutContexts(store.lines(files.get(0))))
                 .hasSize(3)
                 .containsExactlyInAnyOrderElementsOf(withoutContexts(ordinaryLines));

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ResponseJson;
-import coterie.cli.backup.BackupManifest.DataFile;
 import coterie.cli.backup.BackupManifest.Kind;
+import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.cli.backup.BackupManifest.TableDefinition;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -32,7 +32,7 @@ final class HandMadeBackup {
              "BillingModeSummary":{"BillingMode":"PAY_PER_REQUEST"}}\
             """;
 
-    final List<DataFile> files = new ArrayList<>();
+    final List<StoredFile> files = new ArrayList<>();
 
     private final Path directory;
     private final String id = UUID.randomUUID().toString();
@@ -97,7 +97,7 @@ final class HandMadeBackup {
         byte[] bytes = gzipped.toByteArray();
         String digest = HexFormat.of().formatHex(ManifestJson.sha256().digest(bytes));
         String name = id + "/" + files.size() + ".jsonl.gz";
-        files.add(new DataFile(name, kind, source, bytes.length, lines.length, digest));
+        files.add(new StoredFile(name, kind, source, bytes.length, lines.length, digest));
         Files.createDirectories(directory.resolve(id));
         Files.write(directory.resolve(name), bytes);
         return this;

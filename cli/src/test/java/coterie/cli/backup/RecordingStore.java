@@ -24,7 +24,7 @@ class RecordingStore implements BackupStore {
         return names;
     }
 
-    List<String> lines(BackupManifest.DataFile file) throws IOException {
+    List<String> lines(BackupManifest.StoredFile file) throws IOException {
         try (InputStream in = new GZIPInputStream(open(file.name()))) {
             return new String(in.readAllBytes(), UTF_8).lines().toList();
         }

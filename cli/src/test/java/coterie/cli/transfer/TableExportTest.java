@@ -65,10 +65,11 @@ class TableExportTest {
 
     @Test
     void everyAttributeTypeAndEveryPageSurviveARoundTrip() throws IOException {
-        String large = "{\"Item\":{\"p\":{\"N\":\"%s\"},\"v\":{\"S\":\"%s\"}}}\n";
         String lines =
                 IntStream.range(0, 25)
-                        .mapToObj(i -> large.formatted(i, "x".repeat(100_000)))
+                        .mapToObj(i ->
+                                "{\"Item\":{\"p\":{\"N\":\"%s\"},\"v\":{\"S\":\"%s\"}}}\n"
+                                        .formatted(i, "x".repeat(100_000)))
                         .collect(Collectors.joining("", EVERY_TYPE, ""));
 
         String copy = importAndExport("copy", importAndExport("original", lines));
