@@ -24,6 +24,7 @@ import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.ring.Replicas;
 import coterie.ring.Ring;
 import coterie.storage.Merge;
 import coterie.storage.ReplicatedRecord;
@@ -209,7 +210,7 @@ public final class ShardFixture {
      * compare.
      */
     public CommonRecords commonRecords(PartitionId partition) {
-        List<NodeId> replicas = n1.context().placement().readReplicas(partition);
+        Replicas replicas = n1.context().placement().readReplicas(partition);
         return Objects.requireNonNull(CommonRecords.of(partition, replicas, N1, N2));
     }
 

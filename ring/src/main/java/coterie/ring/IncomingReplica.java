@@ -2,6 +2,7 @@ package coterie.ring;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A replica that a node must acquire in a ring change, because the node moves up in a partition's
@@ -24,7 +25,7 @@ public record IncomingReplica(
      * The maximum N, and therefore the number of positions in a preference list that can store
      * records.
      */
-    public static final int MAX_REPLICAS = PreferenceLists.MAX_CACHED_N;
+    public static final int MAX_REPLICAS = Replicas.MAX_COUNT;
 
     /**
      * @throws IllegalArgumentException if a position is out of range, or the node does not move up
@@ -45,19 +46,23 @@ public record IncomingReplica(
     public static List<IncomingReplica> between(Ring before, Ring after) {
         List<IncomingReplica> incoming = new ArrayList<>();
         for (PartitionId partition : before.partitioner().all()) {
-            List<NodeId> oldNodes = replicaNodes(before, partition);
-            List<NodeId> newNodes = replicaNodes(after, partition);
-            for (int position = 0; position < newNodes.size(); position++) {
-                int oldIndex = oldNodes.indexOf(newNodes.get(position));
-                int previousPosition = oldIndex < 0 ? MAX_REPLICAS : oldIndex;
-                if (position < previousPosition) {
-                    incoming.add(
-                            new IncomingReplica(
-                                    partition, newNodes.get(position), position, previousPosition));
+            for (NodeId node : after.replicas(partition).nodes()) {
+                IncomingReplica replica =
+                        of(partition, node, before.replicas(partition), after.replicas(partition));
+                if (replica != null) {
+                    incoming.add(replica);
                 }
             }
         }
         return List.copyOf(incoming);
+    }
+
+    /** Returns null unless the node moves up. */
+    public static @Nullable IncomingReplica of(
+            PartitionId partition, NodeId node, Replicas before, Replicas after) {
+        return after.position(node) < before.position(node)
+                ? new IncomingReplica(partition, node, after.position(node), before.position(node))
+                : null;
     }
 
     /**
@@ -66,8 +71,7 @@ public record IncomingReplica(
      * @param before the ring before the change
      */
     public List<NodeId> sources(Ring before) {
-        List<NodeId> oldNodes = replicaNodes(before, partition);
-        return oldNodes.subList(0, Math.min(oldNodes.size(), previousPosition));
+        return before.replicas(partition).nodes(previousPosition);
     }
 
     /**
@@ -78,9 +82,5 @@ public record IncomingReplica(
      */
     public int minSharedReplicaCount(int sourcePosition) {
         return Math.max(position, sourcePosition) + 1;
-    }
-
-    static List<NodeId> replicaNodes(Ring ring, PartitionId partition) {
-        return ring.preferenceList(partition, MAX_REPLICAS).primaries();
     }
 }

@@ -24,6 +24,9 @@ public final class Ring {
     private final int nonStandbyCount;
     private final PreferenceLists preferenceLists;
 
+    /** Filled on demand. Threads may race to store equal immutable values. */
+    private final @Nullable Replicas[] replicas;
+
     private Ring(
             Epoch epoch, Collection<Member> members, Claimants claimants, List<NodeId> owners) {
         this.epoch = epoch;
@@ -32,6 +35,7 @@ public final class Ring {
         this.owners = List.copyOf(owners);
         this.nonStandbyCount = (int) members.stream().filter(Member::canOwnPartitions).count();
         this.preferenceLists = new PreferenceLists(claimants, claimants.indexesOf(owners));
+        this.replicas = new Replicas[owners.size()];
     }
 
     private Ring(Epoch epoch, Ring source) {
@@ -41,6 +45,7 @@ public final class Ring {
         this.owners = source.owners;
         this.nonStandbyCount = source.nonStandbyCount;
         this.preferenceLists = source.preferenceLists;
+        this.replicas = source.replicas;
     }
 
     /**
@@ -190,6 +195,16 @@ public final class Ring {
             throw new IllegalArgumentException("n " + n + " is below 1");
         }
         return preferenceLists.list(partition, n);
+    }
+
+    /** Returns the nodes that store the partition's records. The result is cached. */
+    public Replicas replicas(PartitionId partition) {
+        Replicas cached = replicas[partition.value()];
+        if (cached == null) {
+            cached = Replicas.of(preferenceList(partition, 1).all());
+            replicas[partition.value()] = cached;
+        }
+        return cached;
     }
 
     @Override

@@ -7,6 +7,7 @@ import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.ring.Replicas;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.merkle.TreeQuery;
@@ -76,8 +77,8 @@ public final class AntiEntropy {
         Map<PartitionPeer, PairState> previous = new TreeMap<>(pairStates);
         pairStates.clear();
         for (PartitionId partition : partitions) {
-            List<NodeId> replicas = shard.placement().readReplicas(partition);
-            for (NodeId peer : replicas) {
+            Replicas replicas = shard.placement().readReplicas(partition);
+            for (NodeId peer : replicas.nodes()) {
                 CommonRecords commonRecords =
                         CommonRecords.of(partition, replicas, shard.self(), peer);
                 if (commonRecords != null) {
@@ -161,7 +162,8 @@ public final class AntiEntropy {
             Set<PendingRepair> repairs = new TreeSet<>();
             pairStates.keySet().forEach(pair -> repairs.add(dataLossRepair(pair)));
             for (PartitionId partition : partitions) {
-                List<NodeId> extraWriteReplicas = shard.placement().extraWriteReplicas(partition);
+                List<NodeId> extraWriteReplicas =
+                        shard.placement().extraWriteReplicas(partition).nodes();
                 if (extraWriteReplicas.contains(shard.self())) {
                     extraWriteReplicas.forEach(peer ->
                             repairs.add(dataLossRepair(new PartitionPeer(partition, peer))));
@@ -207,7 +209,7 @@ public final class AntiEntropy {
     boolean isVerifiedWithAll(PartitionId partition, long withinMillis) {
         long now = shard.environment().nanos();
         boolean allVerified = true;
-        for (NodeId replica : shard.placement().readReplicas(partition)) {
+        for (NodeId replica : shard.placement().readReplicas(partition).nodes()) {
             PartitionPeer pair = new PartitionPeer(partition, replica);
             PairState state = pairStates.get(pair);
             if (state == null) {

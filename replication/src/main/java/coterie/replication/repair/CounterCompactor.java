@@ -146,10 +146,9 @@ final class CounterCompactor {
 
         FoldProposal(PartitionId partition, FoldScan.Entry map, Runnable onDone) {
             super(shard, PurgeOperation.TIMEOUT_NANOS, _ -> onDone.run());
-            List<NodeId> replicas = shard.placement().readReplicas(partition);
             this.partition = partition;
             this.key = map.key();
-            this.peers = replicas.subList(1, Math.min(map.replicaCount(), replicas.size()));
+            this.peers = shard.placement().readReplicas(partition).followers(map.replicaCount());
             this.commonTotals = new LinkedHashSet<>(map.totals());
         }
 

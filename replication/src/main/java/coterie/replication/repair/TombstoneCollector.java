@@ -162,8 +162,7 @@ public final class TombstoneCollector {
         proofs.forEach((partition, proof) -> {
             boolean proven =
                     proof.advance(now, lastVerifiedSessions(partition), oldestHintCreatedNanos);
-            if (proven
-                    && shard.placement().readReplicas(partition).getFirst().equals(shard.self())) {
+            if (proven && shard.placement().readReplicas(partition).first().equals(shard.self())) {
                 counterCompactor.schedule(partition);
                 if (pausedUntilNanos.getOrDefault(partition, now) - now <= 0) {
                     duePartitions.add(partition);
@@ -194,7 +193,7 @@ public final class TombstoneCollector {
 
     private List<RepairSession.@Nullable Result> lastVerifiedSessions(PartitionId partition) {
         List<RepairSession.@Nullable Result> sessions = new ArrayList<>();
-        for (NodeId replica : shard.placement().readReplicas(partition)) {
+        for (NodeId replica : shard.placement().readReplicas(partition).nodes()) {
             if (!replica.equals(shard.self())) {
                 sessions.add(
                         antiEntropy.lastVerifiedSession(new PartitionPeer(partition, replica)));
@@ -364,8 +363,7 @@ public final class TombstoneCollector {
                 remaining.add(purgeable);
             }
         }
-        List<NodeId> replicas = shard.placement().readReplicas(partition);
-        List<NodeId> peers = replicas.subList(1, Math.min(replicaCount, replicas.size()));
+        List<NodeId> peers = shard.placement().readReplicas(partition).followers(replicaCount);
         var proposal =
                 new PurgeOperation.PurgeBatch(
                         partition, purgeables.getFirst().previousKey(), batch);

@@ -9,6 +9,7 @@ import coterie.replication.transport.message.RepairReply;
 import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.ring.Replicas;
 import coterie.storage.ExpectedVersion;
 import coterie.storage.Hint;
 import coterie.storage.Page;
@@ -56,10 +57,10 @@ final class TransferSource {
                     .sharedMinReplicaCounts(fetch.partition(), from)
                     .contains(fetch.minReplicaCount());
         }
-        int position = placement.extraWriteReplicas(fetch.partition()).indexOf(from);
+        int position = placement.extraWriteReplicas(fetch.partition()).position(from);
         return placement.isBuildingNewReplicas()
                 && placement.readReplicas(fetch.partition()).contains(shard.self())
-                && position >= 0
+                && position < Replicas.MAX_COUNT
                 && fetch.minReplicaCount() == position + 1;
     }
 

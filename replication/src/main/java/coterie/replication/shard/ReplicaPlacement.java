@@ -4,8 +4,8 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PendingRingChange;
 import coterie.ring.PendingRingChange.Step;
+import coterie.ring.Replicas;
 import coterie.ring.Ring;
-import coterie.storage.StoredRecord;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -24,24 +24,24 @@ public final class ReplicaPlacement {
         this.rings = rings;
     }
 
-    /**
-     * Returns the replicas in the ring that serves reads, in preference order, up to the maximum N.
-     */
-    public List<NodeId> readReplicas(PartitionId partition) {
-        return rings.readPreferenceList(partition, StoredRecord.MAX_REPLICA_COUNT).primaries();
+    /** Returns the replicas in the ring that serves reads. */
+    public Replicas readReplicas(PartitionId partition) {
+        return rings.readRing().replicas(partition);
     }
 
-    /**
-     * Returns the replicas in the second ring that receives writes during a ring change, or an
-     * empty list if there is no such ring.
-     */
-    public List<NodeId> extraWriteReplicas(PartitionId partition) {
+    /** Returns the replicas in the second ring that receives writes, if the ring is changing. */
+    public Replicas extraWriteReplicas(PartitionId partition) {
         Ring extraWriteRing = rings.topology().extraWriteRing();
-        return extraWriteRing == null
-                ? List.of()
-                : extraWriteRing
-                        .preferenceList(partition, StoredRecord.MAX_REPLICA_COUNT)
-                        .primaries();
+        return extraWriteRing == null ? Replicas.NONE : extraWriteRing.replicas(partition);
+    }
+
+    /** Returns the nodes that store the records with this N however a ring change ends. */
+    public List<NodeId> replicasInAllRings(PartitionId partition, int replicaCount) {
+        boolean isChanging = rings.topology().isChanging();
+        return readReplicas(partition).nodes(replicaCount).stream()
+                .filter(node ->
+                        !isChanging || extraWriteReplicas(partition).contains(node, replicaCount))
+                .toList();
     }
 
     /** Whether the node is a replica in any active ring, for any N. */
@@ -57,20 +57,15 @@ public final class ReplicaPlacement {
      * list loses only the records with a small N.
      */
     public boolean shouldReceive(PartitionId partition, NodeId node, int replicaCount) {
-        return isAmongFirst(readReplicas(partition), node, replicaCount)
+        return readReplicas(partition).contains(node, replicaCount)
                 || (isBuildingNewReplicas()
-                        && isAmongFirst(extraWriteReplicas(partition), node, replicaCount));
+                        && extraWriteReplicas(partition).contains(node, replicaCount));
     }
 
     /** Whether the node is a replica in any active ring, for records with this N. */
     public boolean isReplica(PartitionId partition, NodeId node, int replicaCount) {
-        return isAmongFirst(readReplicas(partition), node, replicaCount)
-                || isAmongFirst(extraWriteReplicas(partition), node, replicaCount);
-    }
-
-    private static boolean isAmongFirst(List<NodeId> list, NodeId node, int replicaCount) {
-        int position = list.indexOf(node);
-        return position >= 0 && position < replicaCount;
+        return readReplicas(partition).contains(node, replicaCount)
+                || extraWriteReplicas(partition).contains(node, replicaCount);
     }
 
     /**
@@ -116,9 +111,9 @@ public final class ReplicaPlacement {
 
     private SortedSet<Integer> positionsOf(PartitionId partition, NodeId node) {
         SortedSet<Integer> positions = new TreeSet<>();
-        positions.add(readReplicas(partition).indexOf(node));
-        positions.add(extraWriteReplicas(partition).indexOf(node));
-        positions.remove(-1);
+        positions.add(readReplicas(partition).position(node));
+        positions.add(extraWriteReplicas(partition).position(node));
+        positions.remove(Replicas.MAX_COUNT);
         return positions;
     }
 }

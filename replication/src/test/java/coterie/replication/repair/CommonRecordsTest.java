@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.ring.Replicas;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.StoredRecord;
@@ -57,9 +58,13 @@ class CommonRecordsTest {
     void nonReplicaSharesNoRecords() {
         List<NodeId> replicas = List.of(new NodeId("n0"), new NodeId("n1"));
 
-        assertThat(CommonRecords.of(PARTITION, replicas, replicas.getFirst(), NON_REPLICA))
+        assertThat(
+                        CommonRecords.of(
+                                PARTITION, Replicas.of(replicas), replicas.getFirst(), NON_REPLICA))
                 .isNull();
-        assertThat(CommonRecords.of(PARTITION, replicas, NON_REPLICA, replicas.getFirst()))
+        assertThat(
+                        CommonRecords.of(
+                                PARTITION, Replicas.of(replicas), NON_REPLICA, replicas.getFirst()))
                 .isNull();
     }
 
@@ -68,7 +73,10 @@ class CommonRecordsTest {
 
         @Nullable CommonRecords common() {
             return CommonRecords.of(
-                    PARTITION, replicas, replicas.get(selfIndex), replicas.get(peerIndex));
+                    PARTITION,
+                    Replicas.of(replicas),
+                    replicas.get(selfIndex),
+                    replicas.get(peerIndex));
         }
     }
 }

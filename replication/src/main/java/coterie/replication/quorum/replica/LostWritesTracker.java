@@ -6,9 +6,9 @@ import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.ring.Replicas;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
-import coterie.storage.StoredRecord;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -79,15 +79,14 @@ public final class LostWritesTracker {
         if (pendingRepairs.isEmpty() && !mayHaveLostData && partitionsToReschedule.isEmpty()) {
             return true;
         }
-        List<NodeId> replicas = shard.placement().readReplicas(partition);
+        Replicas replicas = shard.placement().readReplicas(partition);
         int effectiveN = Math.max(n, shard.rings().bucketProperties(bucket).n());
         if (partitionsToReschedule.contains(partition)
                 || hasPendingRepairWithNonReplica(pendingRepairs, partition, replicas)) {
             return false;
         }
         int uncomparedPeers = 0;
-        for (int position = 0; position < replicas.size(); position++) {
-            NodeId peer = replicas.get(position);
+        for (NodeId peer : replicas.nodes()) {
             boolean isUncompared =
                     !peer.equals(shard.self())
                             && (mayHaveLostData
@@ -98,6 +97,7 @@ public final class LostWritesTracker {
                                                     PendingRepair.Reason.POSSIBLE_DATA_LOSS)));
             if (isUncompared) {
                 uncomparedPeers++;
+                int position = replicas.position(peer);
                 if (position < effectiveN || r + uncomparedPeers + 1 > position + 1) {
                     return false;
                 }
@@ -109,7 +109,7 @@ public final class LostWritesTracker {
     private static boolean hasPendingRepairWithNonReplica(
             SortedMap<PendingRepair, Long> pendingRepairs,
             PartitionId partition,
-            List<NodeId> replicas) {
+            Replicas replicas) {
         return pendingRepairs.keySet().stream()
                 .anyMatch(repair ->
                         repair.partition().equals(partition)
@@ -151,12 +151,11 @@ public final class LostWritesTracker {
     }
 
     private List<NodeId> peers(PartitionId partition) {
-        List<NodeId> readReplicas = shard.placement().readReplicas(partition);
-        List<NodeId> extraWriteReplicas = shard.placement().extraWriteReplicas(partition);
-        List<NodeId> replicas =
-                readReplicas.contains(shard.self()) ? readReplicas : extraWriteReplicas;
+        Replicas readReplicas = shard.placement().readReplicas(partition);
+        Replicas extraWriteReplicas = shard.placement().extraWriteReplicas(partition);
+        Replicas replicas = readReplicas.contains(shard.self()) ? readReplicas : extraWriteReplicas;
         return replicas.contains(shard.self())
-                ? replicas.stream().filter(node -> !node.equals(shard.self())).toList()
+                ? replicas.nodes().stream().filter(node -> !node.equals(shard.self())).toList()
                 : List.of();
     }
 
@@ -208,11 +207,7 @@ public final class LostWritesTracker {
         if (recoveringKeys.size() < RecordRecovery.MAX_IN_FLIGHT && recoveringKeys.add(key)) {
             droppedHintRepair.onCorruptRecord(shard.rings().partitionOf(key));
             List<NodeId> peers =
-                    shard
-                            .rings()
-                            .readPreferenceList(key, StoredRecord.MAX_REPLICA_COUNT)
-                            .primaries()
-                            .stream()
+                    shard.placement().readReplicas(shard.rings().partitionOf(key)).nodes().stream()
                             .filter(node -> !node.equals(shard.self()))
                             .toList();
             new RecordRecovery(shard, key, peers, () -> recoveringKeys.remove(key)).start();

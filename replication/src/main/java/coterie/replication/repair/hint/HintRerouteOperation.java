@@ -53,16 +53,12 @@ final class HintRerouteOperation extends DeliveryOperation<HintRerouteOperation>
         this.record = hint.hint().record();
         PartitionId partition = shard.rings().partitionOf(key);
         ReplicaPlacement placement = shard.placement();
-        this.currentReplicas = firstN(placement.readReplicas(partition));
+        this.currentReplicas = placement.readReplicas(partition).nodes(record.replicaCount());
         this.isLeaving = placement.isHandingOver();
         this.previousReplicas =
                 placement.isBuildingNewReplicas()
                         ? List.of()
-                        : firstN(placement.extraWriteReplicas(partition));
-    }
-
-    private List<NodeId> firstN(List<NodeId> replicas) {
-        return replicas.subList(0, Math.min(record.replicaCount(), replicas.size()));
+                        : placement.extraWriteReplicas(partition).nodes(record.replicaCount());
     }
 
     /** Whether enough replicas have stored the record for the hint to be removed. */

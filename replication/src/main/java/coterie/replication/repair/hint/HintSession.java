@@ -7,7 +7,6 @@ import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.ring.PreferenceList;
 import coterie.storage.ExpectedVersion;
 import coterie.storage.ExpireHint;
 import coterie.storage.Hint;
@@ -20,7 +19,6 @@ import coterie.storage.RemoveDeliveredHint;
 import coterie.storage.Slot;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -195,12 +193,10 @@ final class HintSession extends DeliveryOperation<Boolean> {
      */
     private void offerToOtherPrimary(HintScan.Entry entry) {
         Key key = entry.key();
-        List<PreferenceList> lists =
-                shard().rings().writePreferenceLists(key, entry.hint().record().replicaCount());
-        for (NodeId primary : lists.getFirst().primaries()) {
-            if (!lists.getLast().isPrimary(primary)) {
-                continue;
-            }
+        int replicaCount = entry.hint().record().replicaCount();
+        for (NodeId primary :
+                shard().placement()
+                        .replicasInAllRings(shard().rings().partitionOf(key), replicaCount)) {
             boolean isAvailable = primary.equals(shard().self()) || shard().isResponsive(primary);
             if (!primary.equals(target) && isAvailable) {
                 deliverRecord(

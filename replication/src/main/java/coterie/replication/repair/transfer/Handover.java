@@ -7,7 +7,6 @@ import coterie.replication.shard.PartitionScanner;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
-import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.Page;
 import coterie.storage.RecordLookup;
@@ -46,7 +45,7 @@ final class Handover {
     private final PartitionId partition;
     private final boolean shouldDrop;
     private final Epoch epoch;
-    private final int preferenceListIndex;
+    private final int position;
     private final PartitionScanner<Scan.Entry> pages;
     private boolean needsRescan;
     private boolean hasUnverifiedRecords;
@@ -65,22 +64,12 @@ final class Handover {
         this.partition = partition;
         this.shouldDrop = shouldDrop;
         this.epoch = shard.epoch();
-        this.preferenceListIndex = preferenceListIndex(shard, partition);
+        this.position = shard.placement().readReplicas(partition).position(shard.self());
         this.pages =
                 new PartitionScanner<>(
                         shard,
                         after -> new Scan(partition, after, PAGE_RECORDS, PAGE_BYTES),
                         this::isEpochCurrent);
-    }
-
-    /**
-     * Returns this node's index in the read ring's preference list, or the maximum N if it is not a
-     * replica.
-     */
-    static int preferenceListIndex(ShardContext shard, PartitionId partition) {
-        List<NodeId> replicas = shard.placement().readReplicas(partition);
-        int preferenceListIndex = replicas.indexOf(shard.self());
-        return preferenceListIndex < 0 ? StoredRecord.MAX_REPLICA_COUNT : preferenceListIndex;
     }
 
     PartitionId partition() {
@@ -111,7 +100,7 @@ final class Handover {
                         allRecords ->
                                 shard.engine()
                                         .readTreeNode(
-                                                TreeQuery.root(partition, preferenceListIndex + 1),
+                                                TreeQuery.root(partition, position + 1),
                                                 ownedRecords -> {
                                                     boolean hasNoSurplus =
                                                             allRecords != null
@@ -153,7 +142,7 @@ final class Handover {
         List<PageHandover.SurplusRecord> surplus = new ArrayList<>();
         for (Scan.Entry entry : page.entries()) {
             if (entry.lookup() instanceof RecordLookup.Found(StoredRecord record)
-                    && record.replicaCount() <= preferenceListIndex) {
+                    && record.replicaCount() <= position) {
                 if (shouldDrop && !record.verified()) {
                     hasUnverifiedRecords = true;
                     lostWritesTracker.recoverRecord(entry.key());

@@ -83,7 +83,7 @@ final class HandoverScheduler {
     }
 
     private boolean mayHaveSurplusRecords(PartitionId partition) {
-        return Handover.preferenceListIndex(shard, partition) > 0;
+        return shard.placement().readReplicas(partition).position(shard.self()) > 0;
     }
 
     private void scheduleRecheck() {

@@ -74,9 +74,9 @@ final class PageHandover extends DeliveryOperation<PageHandover.Outcome> {
         Map<NodeId, List<SurplusRecord>> byReplica = new TreeMap<>();
         for (SurplusRecord surplus : records) {
             for (NodeId replica :
-                    shard().rings()
-                            .readPreferenceList(surplus.key(), surplus.record().replicaCount())
-                            .primaries()) {
+                    shard().placement()
+                            .readReplicas(partition)
+                            .nodes(surplus.record().replicaCount())) {
                 if (!replica.equals(shard().self())) {
                     byReplica.computeIfAbsent(replica, _ -> new ArrayList<>()).add(surplus);
                 }

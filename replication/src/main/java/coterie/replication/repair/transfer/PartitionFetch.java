@@ -13,6 +13,7 @@ import coterie.ring.IncomingReplica;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.ring.Replicas;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.StoredRecord;
@@ -39,7 +40,7 @@ final class PartitionFetch {
     private final ShardContext shard;
     private final IncomingReplica incoming;
     private final Epoch epoch;
-    private final List<NodeId> oldPreferenceList;
+    private final Replicas oldPlacement;
     private final List<NodeId> oldReplicas;
     private final Runnable onProgress;
     private final Set<NodeId> uncomparedReplicas;
@@ -66,11 +67,9 @@ final class PartitionFetch {
         this.shard = repairContext.shard();
         this.incoming = incoming;
         this.epoch = shard.epoch();
-        this.oldPreferenceList = shard.placement().readReplicas(incoming.partition());
+        this.oldPlacement = shard.placement().readReplicas(incoming.partition());
         this.oldReplicas =
-                oldPreferenceList
-                        .subList(0, Math.min(oldPreferenceList.size(), incoming.previousPosition()))
-                        .stream()
+                incoming.sources(shard.rings().readRing()).stream()
                         .filter(node -> !deadMembers.contains(node))
                         .toList();
         this.uncomparedReplicas = new TreeSet<>(oldReplicas);
@@ -130,9 +129,7 @@ final class PartitionFetch {
     private List<NodeId> sources() {
         List<NodeId> order = new ArrayList<>(shard.rankByLatency(oldReplicas));
         order.removeIf(node -> !shard.isResponsive(node));
-        List<NodeId> completeSources =
-                oldPreferenceList.subList(
-                        0, Math.min(oldPreferenceList.size(), incoming.position() + 1));
+        List<NodeId> completeSources = oldPlacement.nodes(incoming.position() + 1);
         order.sort((first, second) ->
                 Boolean.compare(completeSources.contains(second), completeSources.contains(first)));
         return order;
@@ -213,7 +210,7 @@ final class PartitionFetch {
                 new CommonRecords(
                         partition(),
                         peer,
-                        incoming.minSharedReplicaCount(oldPreferenceList.indexOf(peer)));
+                        incoming.minSharedReplicaCount(oldPlacement.position(peer)));
         new RepairSession(
                         repairContext,
                         common,

@@ -105,12 +105,11 @@ public final class Transfers {
     }
 
     private @Nullable IncomingReplica incomingReplica(PartitionId partition) {
-        int position = shard.placement().extraWriteReplicas(partition).indexOf(shard.self());
-        int previousIndex = shard.placement().readReplicas(partition).indexOf(shard.self());
-        int previousPosition = previousIndex < 0 ? IncomingReplica.MAX_REPLICAS : previousIndex;
-        return position < 0 || position >= previousPosition
-                ? null
-                : new IncomingReplica(partition, shard.self(), position, previousPosition);
+        return IncomingReplica.of(
+                partition,
+                shard.self(),
+                shard.placement().readReplicas(partition),
+                shard.placement().extraWriteReplicas(partition));
     }
 
     private List<NodeId> deadMembers() {
