@@ -12,14 +12,23 @@ import org.jspecify.annotations.Nullable;
  * position 5 to position 1, counted from 0, therefore lacks the records with N from 2 to 5, and
  * already has those with a larger N.
  *
+ * <p>A node that moves up only in the global list already stores the records. But it may have
+ * missed writes, because it was in none of their quorums. It is therefore repaired like a new
+ * replica.
+ *
  * @param partition the replica's partition
  * @param node the node that acquires the replica
- * @param position the node's position in the new list, from 0
+ * @param position the node's position in its new local list, from 0
  * @param previousPosition its position in the old list, or {@link #MAX_REPLICAS} if it was not
  *     among the first {@code MAX_REPLICAS} nodes
+ * @param maxReplicaCount the largest N for which the node becomes a primary, in either list
  */
 public record IncomingReplica(
-        PartitionId partition, NodeId node, int position, int previousPosition) {
+        PartitionId partition,
+        NodeId node,
+        int position,
+        int previousPosition,
+        int maxReplicaCount) {
 
     /**
      * The maximum N, and therefore the number of positions in a preference list that can store
@@ -32,7 +41,9 @@ public record IncomingReplica(
      *     in the list
      */
     public IncomingReplica {
-        if (position < 0 || position >= previousPosition || previousPosition > MAX_REPLICAS) {
+        if (position < 0
+                || position >= maxReplicaCount
+                || Math.max(previousPosition, maxReplicaCount) > MAX_REPLICAS) {
             throw new IllegalArgumentException(
                     node
                             + " cannot move up in the preference list from position "
@@ -57,21 +68,40 @@ public record IncomingReplica(
         return List.copyOf(incoming);
     }
 
-    /** Returns null unless the node moves up. */
+    /** Returns null unless the node moves up in its local list or in the global list. */
     public static @Nullable IncomingReplica of(
             PartitionId partition, NodeId node, Replicas before, Replicas after) {
-        return after.position(node) < before.position(node)
-                ? new IncomingReplica(partition, node, after.position(node), before.position(node))
-                : null;
+        int maxReplicaCount = 0;
+        if (after.position(node) < before.position(node)) {
+            maxReplicaCount = before.position(node);
+        }
+        if (after.globalPosition(node) < before.globalPosition(node)) {
+            maxReplicaCount = Math.max(maxReplicaCount, before.globalPosition(node));
+        }
+        return maxReplicaCount == 0
+                ? null
+                : new IncomingReplica(
+                        partition,
+                        node,
+                        after.position(node),
+                        before.position(node),
+                        maxReplicaCount);
+    }
+
+    /** Whether the node must store records that it did not store before. */
+    public boolean gainsRecords() {
+        return position < previousPosition;
     }
 
     /**
-     * Returns the nodes that currently store the records that this node lacks.
+     * Returns the other nodes, in all regions, that store the records that this node may lack.
      *
      * @param before the ring before the change
      */
     public List<NodeId> sources(Ring before) {
-        return before.replicas(partition).nodes(previousPosition);
+        return before.replicas(partition).nodes(maxReplicaCount).stream()
+                .filter(source -> !source.equals(node))
+                .toList();
     }
 
     /**

@@ -1,5 +1,7 @@
 package coterie.ring;
 
+import java.util.regex.Pattern;
+
 /**
  * A member of the ring: a node with its zone and weight.
  *
@@ -8,18 +10,25 @@ package coterie.ring;
  *     spread across zones
  * @param weight the member's relative share of the partitions, 0 to {@value #MAX_WEIGHT}; a member
  *     with weight 0 is a standby, which owns no partition and is in no preference list
+ * @param region the data centre, which has replicas of every key; it never changes
  */
-public record Member(NodeId id, String zone, int weight) implements Comparable<Member> {
+public record Member(NodeId id, String zone, int weight, String region)
+        implements Comparable<Member> {
 
     /** The zone of members that have no configured zone. */
     public static final String DEFAULT_ZONE = "default";
+
+    /** The region of a cluster's initial members. */
+    public static final String HOME_REGION = "home";
+
+    private static final Pattern REGION_NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
     public static final int MAX_WEIGHT = 1_000;
 
     public static final int MAX_ZONE_LENGTH = 64;
 
     /**
-     * @throws IllegalArgumentException if the zone or the weight is invalid
+     * @throws IllegalArgumentException if the zone, the weight or the region is invalid
      */
     public Member {
         if (zone.isEmpty() || zone.length() > MAX_ZONE_LENGTH) {
@@ -36,6 +45,34 @@ public record Member(NodeId id, String zone, int weight) implements Comparable<M
             throw new IllegalArgumentException(
                     "weight " + weight + " of " + id + " is not in 0 to " + MAX_WEIGHT);
         }
+        if (!REGION_NAME.matcher(region).matches()) {
+            throw new IllegalArgumentException(
+                    "region '"
+                            + region
+                            + "' of "
+                            + id
+                            + " is not 1 to 64 letters, digits, dots, underscores and hyphens");
+        }
+    }
+
+    /** A member of the home region. */
+    public Member(NodeId id, String zone, int weight) {
+        this(id, zone, weight, HOME_REGION);
+    }
+
+    public Member withWeight(int newWeight) {
+        return new Member(id, zone, newWeight, region);
+    }
+
+    public boolean isInHomeRegion() {
+        return region.equals(HOME_REGION);
+    }
+
+    /** Omits the home region, because the audit log prints this text. */
+    @Override
+    public String toString() {
+        return "Member[id=%s, zone=%s, weight=%s%s]"
+                .formatted(id, zone, weight, isInHomeRegion() ? "" : ", region=" + region);
     }
 
     /** A member of weight 1 in the default zone. */

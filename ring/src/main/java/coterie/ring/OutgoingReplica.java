@@ -22,12 +22,14 @@ public record OutgoingReplica(
         List<OutgoingReplica> outgoing = new ArrayList<>();
         for (IncomingReplica reversed :
                 IncomingReplica.between(/* before= */ after, /* after= */ before)) {
-            outgoing.add(
-                    new OutgoingReplica(
-                            reversed.partition(),
-                            reversed.node(),
-                            reversed.previousPosition(),
-                            reversed.position()));
+            if (reversed.gainsRecords()) {
+                outgoing.add(
+                        new OutgoingReplica(
+                                reversed.partition(),
+                                reversed.node(),
+                                reversed.previousPosition(),
+                                reversed.position()));
+            }
         }
         return List.copyOf(outgoing);
     }

@@ -2,8 +2,11 @@ package coterie.ring;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,38 +17,58 @@ import org.jspecify.annotations.Nullable;
  * one {@link #owner}, chosen by {@link PartitionAssigner}. A key is stored on the first N nodes of
  * its partition's {@link #preferenceList}. Each membership change creates a new ring with the next
  * {@link #epoch}.
+ *
+ * <p>Each region assigns the partitions to its own members, and so has a <em>local</em> preference
+ * list for each. The <em>global</em> list interleaves them, oldest region first. With one region
+ * the two are the same.
  */
 public final class Ring {
+
+    public static final int MAX_REGIONS = 4;
 
     private final Epoch epoch;
     private final Partitioner partitioner;
     private final List<Member> members;
-    private final List<NodeId> owners;
+
+    /** The regions that have a member with a weight above 0, oldest first. */
+    private final List<RegionRing> regions;
+
     private final int nonStandbyCount;
-    private final PreferenceLists preferenceLists;
+    private final PreferenceLists globalLists;
 
     /** Filled on demand. Threads may race to store equal immutable values. */
     private final @Nullable Replicas[] replicas;
 
-    private Ring(
-            Epoch epoch, Collection<Member> members, Claimants claimants, List<NodeId> owners) {
+    private Ring(Epoch epoch, Collection<Member> members, List<RegionRing> regions) {
+        int partitions = regions.getFirst().owners().size();
         this.epoch = epoch;
-        this.partitioner = new Partitioner(owners.size());
+        this.partitioner = new Partitioner(partitions);
         this.members = members.stream().sorted().toList();
-        this.owners = List.copyOf(owners);
-        this.nonStandbyCount = (int) members.stream().filter(Member::canOwnPartitions).count();
-        this.preferenceLists = new PreferenceLists(claimants, claimants.indexesOf(owners));
-        this.replicas = new Replicas[owners.size()];
+        this.regions = List.copyOf(regions);
+        this.nonStandbyCount = regions.stream().mapToInt(RegionRing::nonStandbyCount).sum();
+        this.globalLists =
+                regions.size() == 1
+                        ? regions.getFirst().lists()
+                        : new PreferenceLists(
+                                partitions,
+                                partition ->
+                                        Replicas.interleave(
+                                                localOrders(regions, new PartitionId(partition))));
+        this.replicas = new Replicas[partitions];
     }
 
     private Ring(Epoch epoch, Ring source) {
         this.epoch = epoch;
         this.partitioner = source.partitioner;
         this.members = source.members;
-        this.owners = source.owners;
+        this.regions = source.regions;
         this.nonStandbyCount = source.nonStandbyCount;
-        this.preferenceLists = source.preferenceLists;
+        this.globalLists = source.globalLists;
         this.replicas = source.replicas;
+    }
+
+    private static List<List<NodeId>> localOrders(List<RegionRing> regions, PartitionId partition) {
+        return regions.stream().map(region -> region.lists().list(partition, 1).all()).toList();
     }
 
     /**
@@ -56,12 +79,7 @@ public final class Ring {
      * @throws IllegalArgumentException if an argument violates these rules
      */
     public static Ring initial(Collection<Member> members, int partitions) {
-        Claimants claimants = Claimants.from(members);
-        return new Ring(
-                Epoch.FIRST,
-                members,
-                claimants,
-                PartitionAssigner.initial(claimants, new Partitioner(partitions)));
+        return assign(Epoch.FIRST, members, List.of(), new Partitioner(partitions));
     }
 
     /**
@@ -72,9 +90,42 @@ public final class Ring {
      * @throws IllegalArgumentException if the members violate these rules
      */
     public Ring next(Collection<Member> members) {
-        Claimants claimants = Claimants.from(members);
-        return new Ring(
-                epoch.next(), members, claimants, PartitionAssigner.rebalance(claimants, owners));
+        return assign(epoch.next(), members, regions, partitioner);
+    }
+
+    /** Earlier regions keep their order, and new ones follow. */
+    private static Ring assign(
+            Epoch epoch,
+            Collection<Member> members,
+            List<RegionRing> earlierRegions,
+            Partitioner partitioner) {
+        List<String> unassigned = activeRegions(members);
+        List<RegionRing> assigned = new ArrayList<>();
+        for (RegionRing region : earlierRegions) {
+            if (unassigned.remove(region.name())) {
+                assigned.add(region.rebalanced(members));
+            }
+        }
+        unassigned.forEach(name -> assigned.add(RegionRing.initial(name, members, partitioner)));
+        return new Ring(epoch, members, assigned);
+    }
+
+    /**
+     * Returns the regions of the members with a weight above 0: the home region, and then the
+     * others by name.
+     *
+     * @throws IllegalArgumentException if there is none, or two members have the same id
+     */
+    private static List<String> activeRegions(Collection<Member> members) {
+        var _ = Claimants.from(members);
+        return members.stream()
+                .filter(Member::canOwnPartitions)
+                .sorted(
+                        Comparator.comparing((Member member) -> !member.isInHomeRegion())
+                                .thenComparing(Member::region))
+                .map(Member::region)
+                .distinct()
+                .collect(Collectors.toCollection(ArrayList::new));
     }
 
     /**
@@ -82,7 +133,7 @@ public final class Ring {
      * but keeps its own zone.
      *
      * @param replaced the member that leaves
-     * @param replacement a standby or a new node; its weight is ignored
+     * @param replacement a standby or a new node of the same region; its weight is ignored
      * @throws IllegalArgumentException if {@code replaced} is not a member
      */
     public Ring replacing(NodeId replaced, Member replacement) {
@@ -93,30 +144,43 @@ public final class Ring {
         List<Member> newMembers = new ArrayList<>(members);
         newMembers.removeIf(
                 member -> member.equals(replacedMember) || member.id().equals(replacement.id()));
-        newMembers.add(new Member(replacement.id(), replacement.zone(), replacedMember.weight()));
-        return of(
+        newMembers.add(replacement.withWeight(replacedMember.weight()));
+        UnaryOperator<NodeId> newOwner = owner -> owner.equals(replaced) ? replacement.id() : owner;
+        return ofRegions(
                 epoch.next(),
                 newMembers,
-                owners.stream()
-                        .map(owner -> owner.equals(replaced) ? replacement.id() : owner)
+                ownersByRegion().stream()
+                        .map(owners -> owners.stream().map(newOwner).toList())
                         .toList());
     }
 
     /**
-     * Reconstructs a ring from a stored assignment.
+     * Reconstructs a ring with one region from a stored assignment.
      *
      * @param owners the owner of each partition, which must be a member with a weight above 0
      * @throws IllegalArgumentException if the members or owners are invalid
      */
     public static Ring of(Epoch epoch, Collection<Member> members, List<NodeId> owners) {
-        Claimants claimants = Claimants.from(members);
-        for (int owner : claimants.indexesOf(owners)) {
-            if (owner == Placement.NO_OWNER) {
-                throw new IllegalArgumentException(
-                        "every partition's owner must be a member with a weight above 0");
-            }
+        return ofRegions(epoch, members, List.of(owners));
+    }
+
+    /**
+     * Reconstructs a ring from its {@link #ownersByRegion}.
+     *
+     * @throws IllegalArgumentException if the members or owners are invalid
+     */
+    public static Ring ofRegions(
+            Epoch epoch, Collection<Member> members, List<List<NodeId>> ownersByRegion) {
+        List<String> expected = activeRegions(members);
+        List<RegionRing> regions =
+                ownersByRegion.stream().map(owners -> RegionRing.stored(members, owners)).toList();
+        if (regions.size() != expected.size()
+                || !regions.stream().map(RegionRing::name).toList().containsAll(expected)
+                || ownersByRegion.stream().map(List::size).distinct().count() > 1) {
+            throw new IllegalArgumentException(
+                    "each of the regions " + expected + " must have one owner for every partition");
         }
-        return new Ring(epoch, members, claimants, owners);
+        return new Ring(epoch, members, regions);
     }
 
     public Ring withEpoch(Epoch newEpoch) {
@@ -131,14 +195,42 @@ public final class Ring {
                                         .equals(other.preferenceList(partition, 1)));
     }
 
-    /** The owner of each partition. */
-    public List<NodeId> owners() {
-        return owners;
+    /** The regions that store replicas, oldest first. A region of standbys is not among them. */
+    public List<String> regions() {
+        return regions.stream().map(RegionRing::name).toList();
     }
 
-    /** Returns the number of members that can own partitions. */
+    public boolean hasSeveralRegions() {
+        return regions.size() > 1;
+    }
+
+    /** The owner of each partition in the oldest region. */
+    public List<NodeId> owners() {
+        return regions.getFirst().owners();
+    }
+
+    /** The owner of each partition, for each of the {@link #regions}. */
+    public List<List<NodeId>> ownersByRegion() {
+        return regions.stream().map(RegionRing::owners).toList();
+    }
+
+    /** Returns the number of members that can own partitions, in all regions. */
     public int nonStandbyCount() {
         return nonStandbyCount;
+    }
+
+    /** Returns the length of a region's {@linkplain #localPreferenceList local lists}. */
+    public int localListSize(String region) {
+        return servingRegion(region).nonStandbyCount();
+    }
+
+    private RegionRing servingRegion(String name) {
+        for (int i = 1; i < regions.size(); i++) {
+            if (regions.get(i).name().equals(name)) {
+                return regions.get(i);
+            }
+        }
+        return regions.getFirst();
     }
 
     public Epoch epoch() {
@@ -164,12 +256,12 @@ public final class Ring {
     }
 
     /**
-     * Returns the member that owns the partition.
+     * Returns the member that owns the partition in the oldest region.
      *
      * @throws IndexOutOfBoundsException if this ring has no such partition
      */
     public NodeId owner(PartitionId partition) {
-        return owners.get(partition.value());
+        return owners().get(partition.value());
     }
 
     /**
@@ -177,31 +269,39 @@ public final class Ring {
      * non-member.
      */
     public List<PartitionId> partitionsOwnedBy(NodeId node) {
+        List<NodeId> owners =
+                servingRegion(member(node).map(Member::region).orElse(Member.HOME_REGION)).owners();
         return partitioner.all().stream()
-                .filter(partition -> owner(partition).equals(node))
+                .filter(partition -> owners.get(partition.value()).equals(node))
                 .toList();
     }
 
     /**
-     * Returns the partition's preference list with {@code n} primaries, or fewer if there are not
-     * enough nodes. The order of the nodes does not depend on {@code n}. Lists are cached, so this
-     * can be called for every request.
+     * Returns the partition's global preference list with {@code n} primaries, or fewer if there
+     * are not enough nodes. The order of the nodes does not depend on {@code n}. Lists are cached,
+     * so this can be called for every request.
      *
      * @throws IllegalArgumentException if {@code n} is below 1
      * @throws IndexOutOfBoundsException if this ring has no such partition
      */
     public PreferenceList preferenceList(PartitionId partition, int n) {
-        if (n < 1) {
-            throw new IllegalArgumentException("n " + n + " is below 1");
-        }
-        return preferenceLists.list(partition, n);
+        return globalLists.list(partition, n);
+    }
+
+    /**
+     * Like {@link #preferenceList}, with the nodes of one region. A region without replicas in this
+     * ring gets the oldest region's list, so it reads nothing from its own nodes before they are
+     * filled.
+     */
+    public PreferenceList localPreferenceList(PartitionId partition, int n, String region) {
+        return servingRegion(region).lists().list(partition, n);
     }
 
     /** Returns the nodes that store the partition's records. The result is cached. */
     public Replicas replicas(PartitionId partition) {
         Replicas cached = replicas[partition.value()];
         if (cached == null) {
-            cached = Replicas.of(preferenceList(partition, 1).all());
+            cached = new Replicas(localOrders(regions, partition));
             replicas[partition.value()] = cached;
         }
         return cached;
@@ -212,12 +312,12 @@ public final class Ring {
         return other instanceof Ring that
                 && epoch.equals(that.epoch)
                 && members.equals(that.members)
-                && owners.equals(that.owners);
+                && ownersByRegion().equals(that.ownersByRegion());
     }
 
     @Override
     public int hashCode() {
-        return 31 * epoch.hashCode() + owners.hashCode();
+        return 31 * epoch.hashCode() + owners().hashCode();
     }
 
     @Override
@@ -227,7 +327,7 @@ public final class Ring {
                 + " of "
                 + members.size()
                 + " members, "
-                + owners.size()
+                + partitioner.partitions()
                 + " partitions";
     }
 }

@@ -2,6 +2,7 @@ package coterie.ring;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A membership change that an operator can request. It is committed to the metadata log before any
@@ -132,15 +133,32 @@ public sealed interface RingChange {
         if (this instanceof Replace replace) {
             return ring.replacing(replace.replaced(), replace.by());
         }
+        return ring.next(membersAfter(ring));
+    }
+
+    /** Returns the members after this change. The change must be valid for the given ring. */
+    default List<Member> membersAfter(Ring ring) {
+        if (this instanceof Replace) {
+            return appliedTo(ring).members();
+        }
         List<Member> members = new ArrayList<>(ring.members());
         for (RingChange part : parts()) {
             members.removeIf(member -> member.id().equals(part.subject()));
-            if (part instanceof Join join) {
-                members.add(join.member());
-            } else if (part instanceof Reshape reshape) {
-                members.add(reshape.member());
+            Member added = part.newMember();
+            if (added != null) {
+                members.add(added);
             }
         }
-        return ring.next(members);
+        return members;
+    }
+
+    /** Returns the member that a single change adds or redefines, or null. */
+    default @Nullable Member newMember() {
+        return switch (this) {
+            case Join join -> join.member();
+            case Reshape reshape -> reshape.member();
+            case Replace replace -> replace.by();
+            case Leave _, Remove _, Several _ -> null;
+        };
     }
 }

@@ -35,15 +35,17 @@ final class RingChangeRules {
                             + "); wait for it to finish, or cancel it");
         }
         RingChangeRules rules = new RingChangeRules(membership, largestN);
-        return switch (change) {
-            case RingChange.Join join -> rules.checkIdUnused(join.member().id());
-            case RingChange.Replace replace -> rules.checkReplacement(replace);
-            case RingChange.Leave _,
-                    RingChange.Remove _,
-                    RingChange.Reshape _,
-                    RingChange.Several _ ->
-                    rules.checkEnoughMembersRemain(change.parts());
-        };
+        Rejected rejected =
+                switch (change) {
+                    case RingChange.Join join -> rules.checkIdUnused(join.member().id());
+                    case RingChange.Replace replace -> rules.checkReplacement(replace);
+                    case RingChange.Leave _,
+                            RingChange.Remove _,
+                            RingChange.Reshape _,
+                            RingChange.Several _ ->
+                            rules.checkEnoughMembersRemain(change.parts());
+                };
+        return rejected != null ? rejected : RegionRules.check(membership.ring(), change, largestN);
     }
 
     private @Nullable Rejected checkIdUnused(NodeId id) {
@@ -59,7 +61,6 @@ final class RingChangeRules {
     /** Rejects changes that would leave too few members that can own partitions. */
     private @Nullable Rejected checkEnoughMembersRemain(List<RingChange> parts) {
         List<String> departingOwners = new ArrayList<>();
-        boolean force = true;
         for (RingChange part : parts) {
             Member member = membership.ring().member(part.subject()).orElse(null);
             if (member == null) {
@@ -70,9 +71,6 @@ final class RingChangeRules {
                             && reshape.member().canOwnPartitions())) {
                 departingOwners.add(member.id().value());
             }
-            force &=
-                    (part instanceof RingChange.Leave leave && leave.force())
-                            || (part instanceof RingChange.Remove remove && remove.force());
         }
         int remainingOwners = membership.ring().nonStandbyCount() - departingOwners.size();
         String names = String.join(", ", departingOwners);
@@ -84,7 +82,7 @@ final class RingChangeRules {
                                     : " are the last members")
                             + " with partitions and cannot be removed");
         }
-        if (!departingOwners.isEmpty() && remainingOwners < largestN && !force) {
+        if (!departingOwners.isEmpty() && remainingOwners < largestN && !isForced(parts)) {
             return conflict(
                     "without "
                             + names
@@ -93,11 +91,20 @@ final class RingChangeRules {
                             + " members, fewer than a bucket's n of "
                             + largestN
                             + "; "
-                            + (parts.getFirst() instanceof RingChange.Reshape
-                                    ? LEAVE_ADVICE
-                                    : FORCE_ADVICE));
+                            + forceAdvice(parts));
         }
         return null;
+    }
+
+    static boolean isForced(List<RingChange> parts) {
+        return parts.stream()
+                .allMatch(part ->
+                        (part instanceof RingChange.Leave leave && leave.force())
+                                || (part instanceof RingChange.Remove remove && remove.force()));
+    }
+
+    static String forceAdvice(List<RingChange> parts) {
+        return parts.getFirst() instanceof RingChange.Reshape ? LEAVE_ADVICE : FORCE_ADVICE;
     }
 
     private @Nullable Rejected checkReplacement(RingChange.Replace replace) {

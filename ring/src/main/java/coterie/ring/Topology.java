@@ -1,6 +1,7 @@
 package coterie.ring;
 
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,13 +49,42 @@ public record Topology(Ring readRing, @Nullable Ring extraWriteRing) {
      */
     public List<PreferenceList> writePreferenceLists(PartitionId partition, int n) {
         PreferenceList first = readRing.preferenceList(partition, n);
-        if (extraWriteRing == null) {
-            return List.of(first);
-        }
-        PreferenceList second = extraWriteRing.preferenceList(partition, n);
+        return extraWriteRing == null
+                ? List.of(first)
+                : distinct(first, extraWriteRing.preferenceList(partition, n));
+    }
+
+    /** Like {@link #writePreferenceLists}, with the local lists of a region. */
+    public List<PreferenceList> localWritePreferenceLists(
+            PartitionId partition, int n, String region) {
+        PreferenceList first = readRing.localPreferenceList(partition, n, region);
+        return extraWriteRing == null
+                ? List.of(first)
+                : distinct(first, extraWriteRing.localPreferenceList(partition, n, region));
+    }
+
+    private static List<PreferenceList> distinct(PreferenceList first, PreferenceList second) {
         return first.primaries().equals(second.primaries())
                 ? List.of(first)
                 : List.of(first, second);
+    }
+
+    /** Returns the nodes that store the records with this N in any ring and any region. */
+    public List<NodeId> writeReplicas(PartitionId partition, int n) {
+        List<NodeId> current = readRing.replicas(partition).nodes(n);
+        return extraWriteRing == null
+                ? current
+                : Stream.concat(
+                                current.stream(),
+                                extraWriteRing.replicas(partition).nodes(n).stream())
+                        .distinct()
+                        .toList();
+    }
+
+    /** Whether any ring has several regions. */
+    public boolean hasSeveralRegions() {
+        return readRing.hasSeveralRegions()
+                || (extraWriteRing != null && extraWriteRing.hasSeveralRegions());
     }
 
     /**

@@ -13,11 +13,11 @@ public record Quorum(int n, int required, Kind kind) {
 
     /** Which nodes count towards a quorum. */
     public enum Kind {
-        /** Only primaries count. */
+        /** Only primaries of the global preference list count. */
         STRICT,
         /**
          * Fallbacks count too, each replacing a primary that does not respond (DeCandia et al.,
-         * "Dynamo", SOSP 2007, §4.6).
+         * "Dynamo", SOSP 2007, §4.6). All are nodes of the coordinator's region.
          */
         SLOPPY,
         /**
@@ -25,7 +25,14 @@ public record Quorum(int n, int required, Kind kind) {
          * and a write replaces the values that a majority stores. Only a request can select this
          * kind, not a bucket.
          */
-        SESSION
+        SESSION,
+        /** Only primaries of the coordinator's region count. With one region, this is strict. */
+        LOCAL;
+
+        /** Whether the quorum is counted in the coordinator's region. */
+        public boolean usesLocalList() {
+            return this == SLOPPY || this == LOCAL;
+        }
     }
 
     public Quorum {

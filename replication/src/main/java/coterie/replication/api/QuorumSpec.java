@@ -106,7 +106,8 @@ public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, Replicatio
      * @param r the number of replies needed, which is capped at N
      */
     public static QuorumSpec ofListing(BucketProperties bucket, ReplicaCount r) {
-        return new QuorumSpec(bucket.n(), capAtN(r, bucket.n()), Quorum.Kind.STRICT);
+        Quorum.Kind kind = bucket.kind().usesLocalList() ? Quorum.Kind.LOCAL : Quorum.Kind.STRICT;
+        return new QuorumSpec(bucket.n(), capAtN(r, bucket.n()), kind);
     }
 
     /** Computes the concrete N and required count for a cluster of this size. */

@@ -124,7 +124,12 @@ public final class FeedReplica {
                                 shard, filter.bucket(), filter.forRegisters()));
         for (PartitionId partition : partitions) {
             if (filter.selects(partition)
-                    && shard.placement().isReplica(partition, shard.self(), n)
+                    && FeedSources.replicas(
+                                    shard.rings().topology(),
+                                    partition,
+                                    List.of(n),
+                                    filter.forRegisters())
+                            .contains(shard.self())
                     && !(filter.forRegisters()
                             ? strongShard.isCompleteReplicaOf(partition)
                             : lostWritesTracker.countsForStrictRead(

@@ -25,6 +25,7 @@ import java.util.TreeMap;
  */
 final class FeedSources {
     private final Topology topology;
+    private final boolean isStrong;
     private final List<Integer> replicationFactors;
     private final List<PartitionId> partitions;
     private final SortedMap<NodeId, List<PartitionId>> partitionsByMember = new TreeMap<>();
@@ -33,11 +34,12 @@ final class FeedSources {
     /** A member that the cursor does not know is assumed to have one shard, until it responds. */
     FeedSources(ShardContext shard, ChangeFilter filter, FeedCursor cursor) {
         this.topology = shard.rings().topology();
+        this.isStrong = filter.forRegisters();
         this.replicationFactors = replicationFactors(shard, filter.bucket(), filter.forRegisters());
         this.partitions =
                 topology.readRing().partitioner().all().stream().filter(filter::selects).toList();
         for (PartitionId partition : partitions) {
-            for (NodeId member : primaries(topology, partition, replicationFactors)) {
+            for (NodeId member : replicas(topology, partition, replicationFactors, isStrong)) {
                 partitionsByMember.computeIfAbsent(member, _ -> new ArrayList<>()).add(partition);
             }
         }
@@ -56,10 +58,17 @@ final class FeedSources {
                 : properties.earlierN().with(properties.n()).values();
     }
 
-    static List<NodeId> primaries(
-            Topology topology, PartitionId partition, List<Integer> replicationFactors) {
-        List<PreferenceList> preferenceLists =
-                topology.writePreferenceLists(partition, Collections.max(replicationFactors));
+    /** Ordinary keys have replicas in each region, and strong keys only in the global list. */
+    static List<NodeId> replicas(
+            Topology topology,
+            PartitionId partition,
+            List<Integer> replicationFactors,
+            boolean isStrong) {
+        int n = Collections.max(replicationFactors);
+        if (!isStrong) {
+            return topology.writeReplicas(partition, n);
+        }
+        List<PreferenceList> preferenceLists = topology.writePreferenceLists(partition, n);
         return preferenceLists.size() == 1
                 ? preferenceLists.getFirst().primaries()
                 : preferenceLists.stream()
@@ -85,7 +94,7 @@ final class FeedSources {
 
     List<ShardId> shardsOf(Key key) {
         PartitionId partition = topology.readRing().partitioner().of(key);
-        return primaries(topology, partition, replicationFactors).stream()
+        return replicas(topology, partition, replicationFactors, isStrong).stream()
                 .map(member -> shardOf(member, partition))
                 .toList();
     }

@@ -69,8 +69,11 @@ public final class KeyWatch extends Operation<Void> {
     protected void onRingChanged() {
         List<Integer> factors = FeedSources.replicationFactors(shard(), key.bucket(), isStrong);
         for (NodeId replica :
-                FeedSources.primaries(
-                        shard().rings().topology(), shard().rings().partitionOf(key), factors)) {
+                FeedSources.replicas(
+                        shard().rings().topology(),
+                        shard().rings().partitionOf(key),
+                        factors,
+                        isStrong)) {
             if (replicas.add(replica)) {
                 await(replica, initialStamp);
             }

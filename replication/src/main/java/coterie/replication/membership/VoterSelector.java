@@ -8,6 +8,7 @@ import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
 import coterie.ring.PendingRingChange.Step;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Selects the voters of the metadata log. It picks the configured number of members, or else the
- * largest odd number available, spread over zones. A leaving voter is replaced before the ring
- * change ends. A voter that has long been unreachable is replaced if a healthy member is available.
+ * largest odd number available, spread over regions and then over zones. A leaving voter is
+ * replaced before the ring change ends. A voter that has long been unreachable is replaced if a
+ * healthy member is available.
  */
 final class VoterSelector {
 
@@ -42,11 +44,13 @@ final class VoterSelector {
     private final Membership membership;
     private final Voters currentVoters;
     private final MemberHealth health;
+    private final List<String> regions;
 
     private VoterSelector(Membership membership, Voters currentVoters, MemberHealth health) {
         this.membership = membership;
         this.currentVoters = currentVoters;
         this.health = health;
+        this.regions = membership.topology().readRing().regions();
     }
 
     /**
@@ -95,10 +99,46 @@ final class VoterSelector {
         if (chosen.size() != size || size == 0) {
             return null;
         }
-        if (new TreeSet<>(chosen).equals(new TreeSet<>(currentVoters.nodes()))) {
+        if (new TreeSet<>(chosen).equals(new TreeSet<>(currentVoters.nodes()))
+                && !moveVoterToEarlierSeat(chosen, candidates)) {
             moveVoterOutOfMajorityZone(chosen, candidates);
         }
         return voters(chosen);
+    }
+
+    /**
+     * Seats go to the regions in the order of the global preference list. The side of a network
+     * partition that has a majority of each key's primaries then also has a majority of the voters.
+     *
+     * @return the rank of the seat that the member takes if it joins these other voters
+     */
+    private long seatOf(NodeId member, List<NodeId> voters) {
+        String region = region(member);
+        long seatsTaken =
+                voters.stream()
+                        .filter(other -> !other.equals(member) && region(other).equals(region))
+                        .count();
+        int age = regions.indexOf(region);
+        return age < 0 ? Integer.MAX_VALUE + seatsTaken : seatsTaken * regions.size() + age;
+    }
+
+    /** Gives a region one of its seats back, for example after an outage. */
+    private boolean moveVoterToEarlierSeat(List<NodeId> chosen, List<NodeId> candidates) {
+        NodeId outgoing =
+                Collections.max(
+                        chosen,
+                        bySeatAndZone(chosen).thenComparing(voter -> !health.isReachable(voter)));
+        NodeId incoming = candidates.stream().min(bySeatAndZone(chosen)).orElse(null);
+        if (incoming == null || seatOf(incoming, chosen) >= seatOf(outgoing, chosen)) {
+            return false;
+        }
+        chosen.set(chosen.indexOf(outgoing), incoming);
+        return true;
+    }
+
+    private Comparator<NodeId> bySeatAndZone(List<NodeId> chosen) {
+        return Comparator.<NodeId>comparingLong(member -> seatOf(member, chosen))
+                .thenComparingLong(member -> countInSameZone(chosen, member));
     }
 
     /**
@@ -113,6 +153,8 @@ final class VoterSelector {
                         .orElse(null);
         NodeId incoming =
                 candidates.stream()
+                        .filter(member ->
+                                outgoing != null && region(member).equals(region(outgoing)))
                         .min(Comparator.comparingLong(member -> countInSameZone(chosen, member)))
                         .orElse(null);
         if (outgoing != null
@@ -142,25 +184,28 @@ final class VoterSelector {
     }
 
     /**
-     * Adds candidates until there are {@code size} voters. Prefers the zones with the fewest
-     * voters, and breaks ties by node id.
+     * Adds candidates until there are {@code size} voters. Prefers the earliest seat, then the zone
+     * with the fewest voters, and breaks ties by node id.
      */
     private void addAcrossZones(List<NodeId> chosen, List<NodeId> candidates, int size) {
         SortedSet<NodeId> remaining = new TreeSet<>(candidates);
         while (chosen.size() < size && !remaining.isEmpty()) {
-            NodeId candidate =
-                    remaining.stream()
-                            .min(
-                                    Comparator.comparingLong(
-                                            member -> countInSameZone(chosen, member)))
-                            .orElseThrow();
+            NodeId candidate = remaining.stream().min(bySeatAndZone(chosen)).orElseThrow();
             remaining.remove(candidate);
             chosen.add(candidate);
         }
     }
 
     private long countInSameZone(List<NodeId> chosen, NodeId member) {
-        return chosen.stream().filter(other -> zone(other).equals(zone(member))).count();
+        return chosen.stream()
+                .filter(other ->
+                        zone(other).equals(zone(member)) && region(other).equals(region(member)))
+                .count();
+    }
+
+    private String region(NodeId node) {
+        Member member = membership.member(node);
+        return member == null ? Member.HOME_REGION : member.region();
     }
 
     private String zone(NodeId node) {

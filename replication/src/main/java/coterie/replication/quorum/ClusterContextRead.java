@@ -6,7 +6,6 @@ import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.ring.PreferenceList;
 import coterie.storage.StoredRecord;
 import coterie.storage.version.CausalContext;
 import java.util.ArrayDeque;
@@ -53,11 +52,7 @@ final class ClusterContextRead extends Operation<@Nullable CausalContext> {
                 });
         this.key = key;
         List<NodeId> primaries =
-                shard.rings().writePreferenceLists(key, n).stream()
-                        .map(PreferenceList::primaries)
-                        .flatMap(List::stream)
-                        .distinct()
-                        .toList();
+                shard.rings().topology().writeReplicas(shard.rings().partitionOf(key), n);
         remainingRounds.add(
                 shard.rings().metadata().membership().states().keySet().stream()
                         .filter(shard.rings().topology()::hasMember)

@@ -30,6 +30,7 @@ import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;
 import coterie.storage.HybridClock;
@@ -122,7 +123,7 @@ public final class Coordinator {
             return;
         }
         BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
-        int memberCount = shard.rings().readRing().nonStandbyCount();
+        int memberCount = listSize(request.kind(), bucket);
         QuorumSpec quorum =
                 QuorumSpec.fromRequest(
                         request.n(), request.r(), request.kind(), bucket.r(), bucket, memberCount);
@@ -141,6 +142,10 @@ public final class Coordinator {
                     withVisibleSiblings(
                             bucket, shard.requestLimiter().releaseOnCompletion(listener)));
         }
+    }
+
+    private int listSize(Quorum.@Nullable Kind requested, BucketProperties bucket) {
+        return shard.placement().listSize(requested == null ? bucket.kind() : requested);
     }
 
     void read(GetRequest request, QuorumSpec quorum, Consumer<ReadOutcome> listener) {
@@ -214,7 +219,7 @@ public final class Coordinator {
      * lease is checked again before the response.
      */
     private boolean checkLease(QuorumSpec quorum, Consumer<? super Failure.NoLease> listener) {
-        if (quorum.isSloppy() || shard.mayServeStrict()) {
+        if (shard.mayServe(quorum.kind())) {
             return true;
         }
         shard.recordEvent(Event.LEASE_MISSING);
@@ -240,7 +245,7 @@ public final class Coordinator {
             return;
         }
         BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
-        int memberCount = shard.rings().readRing().nonStandbyCount();
+        int memberCount = listSize(request.kind(), bucket);
         QuorumSpec quorum =
                 QuorumSpec.fromRequest(
                         request.n(), request.w(), request.kind(), bucket.w(), bucket, memberCount);
@@ -263,7 +268,7 @@ public final class Coordinator {
      */
     public void put(PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
         PutRequest put = shard.rings().allowsCompression() ? request.compressed() : request;
-        if (isReplica(request.key(), quorum.n())) {
+        if (isPrimary(request.key(), quorum)) {
             write(put, Target.primary(shard.self()), quorum, true, listener);
         } else {
             forward(put, quorum, listener);
@@ -298,7 +303,7 @@ public final class Coordinator {
 
     /** Forwards the write to another replica of its key. */
     void forward(PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
-        PreferenceList preferenceList = shard.rings().readPreferenceList(request.key(), quorum.n());
+        PreferenceList preferenceList = shard.placement().readList(request.key(), quorum);
         List<NodeId> candidates =
                 shard.rankByLatency(preferenceList.primaries()).stream()
                         .filter(this::isPeer)
@@ -316,14 +321,14 @@ public final class Coordinator {
         return quorum.isSloppy()
                 && shard.areHintsEnabled()
                 && shard.rings().topology().isActiveInAllRings(shard.self())
-                && !isReplica(key, quorum.n());
+                && !isPrimary(key, quorum);
     }
 
     /** Coordinates a write that no replica has accepted, as the fallback for the first primary. */
     void coordinateAsFallback(
             PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
         shard.recordEvent(Event.WRITE_COORDINATED_BY_FALLBACK);
-        PreferenceList preferenceList = shard.rings().readPreferenceList(request.key(), quorum.n());
+        PreferenceList preferenceList = shard.placement().readList(request.key(), quorum);
         Target self = new Target(shard.self(), preferenceList.primaries().getFirst());
         write(request, self, quorum, false, listener);
     }
@@ -334,7 +339,7 @@ public final class Coordinator {
                 from,
                 request,
                 listener -> {
-                    if (!isReplica(request.key(), request.quorum().n())) {
+                    if (!isPrimary(request.key(), request.quorum())) {
                         shard.recordEvent(Event.MISDIRECTED);
                         PeerReply.Reason reason =
                                 request.epoch().equals(shard.epoch())
@@ -401,8 +406,11 @@ public final class Coordinator {
         }
     }
 
-    boolean isReplica(Key key, int n) {
-        for (PreferenceList list : shard.rings().writePreferenceLists(key, n)) {
+    /** Whether this node is a primary in a list in which the write needs a quorum. */
+    boolean isPrimary(Key key, QuorumSpec quorum) {
+        PartitionId partition = shard.rings().partitionOf(key);
+        for (PreferenceList list :
+                shard.placement().writeLists(partition, quorum.n(), quorum.kind())) {
             if (list.isPrimary(shard.self())) {
                 return true;
             }
@@ -485,7 +493,7 @@ public final class Coordinator {
         BucketProperties bucket = shard.rings().bucketProperties(request.bucket());
         QuorumSpec quorum =
                 QuorumSpec.ofListing(bucket, request.r() == null ? bucket.r() : request.r());
-        if (quorum.resolve(shard.rings().readRing().nonStandbyCount()).isStrictMajority()) {
+        if (quorum.resolve(shard.placement().listSize(quorum.kind())).isStrictMajority()) {
             quorum = quorum.withEarlierN(bucket.earlierN());
         }
         OrdinaryKeyRangeSource source = new OrdinaryKeyRangeSource(shard, replica, bucket, quorum);

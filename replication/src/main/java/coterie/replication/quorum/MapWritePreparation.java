@@ -97,7 +97,7 @@ final class MapWritePreparation {
 
     private void read(Consumer<Siblings> onSiblings) {
         BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
-        int memberCount = shard.rings().readRing().nonStandbyCount();
+        int memberCount = shard.placement().listSize(quorum.kind());
         ReplicaCount r =
                 quorum.kind() == Quorum.Kind.SESSION ? ReplicaCount.Symbolic.QUORUM : bucket.r();
         QuorumSpec readQuorum =
@@ -133,7 +133,7 @@ final class MapWritePreparation {
      * Starts the write if this node is still a replica; the ring may have changed during the read.
      */
     private void write(Consumer<WriteOperation> start) {
-        if (coordinator.isReplica(request.key(), quorum.n())) {
+        if (coordinator.isPrimary(request.key(), quorum)) {
             start.accept(newWriteOperation());
         } else if (mayForward) {
             coordinator.forward(request.withTimeout(remainingNanos()), quorum, listener);

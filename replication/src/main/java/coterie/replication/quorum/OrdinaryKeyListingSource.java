@@ -23,7 +23,7 @@ record OrdinaryKeyListingSource(
 
     @Override
     public List<PreferenceList> preferenceLists(PartitionId partition) {
-        return List.of(shard.rings().readPreferenceList(partition, quorum.n()));
+        return List.of(shard.placement().readList(partition, quorum.n(), quorum.kind()));
     }
 
     @Override

@@ -3,7 +3,6 @@ package coterie.replication.quorum;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
-import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.RangeOutcome;
@@ -34,20 +33,19 @@ record OrdinaryKeyRangeSource(
 
     @Override
     public boolean needsLease() {
-        return bucket.kind() != Quorum.Kind.SLOPPY;
+        return shard.placement().needsLease(bucket.kind());
     }
 
     @Override
     public List<PreferenceList> preferenceLists(PartitionId partition) {
-        return List.of(shard.rings().readPreferenceList(partition, quorum.n()));
+        return List.of(shard.placement().readList(partition, quorum.n(), quorum.kind()));
     }
 
     /** During a ring change, a read may have to write back to the other ring's replicas. */
     @Override
     public boolean isAgreementSufficient(PartitionId partition) {
-        return shard.rings()
-                        .topology()
-                        .writePreferenceLists(partition, quorum.maxReplicaCount())
+        return shard.placement()
+                        .writeLists(partition, quorum.maxReplicaCount(), quorum.kind())
                         .size()
                 == 1;
     }

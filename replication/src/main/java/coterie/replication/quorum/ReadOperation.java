@@ -71,7 +71,7 @@ final class ReadOperation extends Operation<ReadOutcome>
         this.replica = replica;
         this.request = request;
         this.quorum = quorum;
-        PreferenceList list = shard.rings().readPreferenceList(request.key(), quorum.n());
+        PreferenceList list = shard.placement().readList(request.key(), quorum);
         this.round = Round.of(List.of(list), quorum);
         this.rankedPrimaries = shard.rankByLatency(round.primaries());
         this.wantedReplies = round.quorum().required();
@@ -372,7 +372,7 @@ final class ReadOperation extends Operation<ReadOutcome>
 
     private void respondWithSiblings(Siblings merged, QuorumReceipt receipt) {
         // A range read of a sloppy bucket queries only primaries, but needs no lease either.
-        if (quorum.isSloppy() || request.kind() == Quorum.Kind.SLOPPY || shard().mayServeStrict()) {
+        if (request.kind() == Quorum.Kind.SLOPPY || shard().mayServe(quorum.kind())) {
             respond(new ReadOutcome.Read(merged, receipt));
         } else {
             shard().recordEvent(Event.LEASE_MISSING);
@@ -391,9 +391,7 @@ final class ReadOperation extends Operation<ReadOutcome>
 
     /** Whether every later quorum read will find the siblings, in any active ring. */
     private boolean isStoredOnQuorum(Siblings merged) {
-        boolean hasSingleRing =
-                shard().rings().writePreferenceLists(request.key(), quorum.maxReplicaCount()).size()
-                        == 1;
+        boolean hasSingleRing = shard().placement().writeLists(request.key(), quorum).size() == 1;
         return replies.stalePrimaries(merged).isEmpty()
                 && (hasSingleRing || merged.context().isEmpty());
     }

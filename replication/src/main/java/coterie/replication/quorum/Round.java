@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,11 +29,15 @@ import org.jspecify.annotations.Nullable;
  * <p>During a ring change, a write needs a quorum in each ring. A node that is a primary in both
  * counts in both (as in the joint quorums of Lamport, Malkhi and Zhou, "Vertical Paxos", PODC 2009,
  * §3).
+ *
+ * <p>With several regions, a write also goes to the replicas outside its replica sets. They are
+ * tracked so that they get a hint if they fail, but they never count, and have no fallbacks.
  */
 final class Round {
 
     private final List<ReplicaSet> replicaSets;
     private final List<NodeId> primaries;
+    private final List<NodeId> recipients;
     private final ReplicaReport[] reports;
 
     /**
@@ -40,13 +45,25 @@ final class Round {
      *     all of them
      */
     Round(List<ReplicaSet> replicaSets) {
-        this(replicaSets, union(replicaSets), new ReplicaReport[0]);
+        this.replicaSets = replicaSets;
+        this.primaries = union(replicaSets);
+        this.recipients = primaries;
+        this.reports = new ReplicaReport[0];
     }
 
-    private Round(List<ReplicaSet> replicaSets, List<NodeId> primaries, ReplicaReport[] reports) {
-        this.replicaSets = replicaSets;
-        this.primaries = primaries;
+    private Round(Round earlier, List<NodeId> recipients, ReplicaReport[] reports) {
+        this.replicaSets = earlier.replicaSets;
+        this.primaries = earlier.primaries;
+        this.recipients = recipients;
         this.reports = reports;
+    }
+
+    /** Returns a copy that also tracks those of the replicas that are not its primaries. */
+    Round withRecipients(List<NodeId> replicas) {
+        return new Round(
+                this,
+                Stream.concat(primaries.stream(), replicas.stream()).distinct().toList(),
+                reports);
     }
 
     /**
@@ -96,7 +113,7 @@ final class Round {
             }
         }
         updated[count] = new ReplicaReport(target, state);
-        return new Round(replicaSets, primaries, updated);
+        return new Round(this, recipients, updated);
     }
 
     /** Returns a copy in which an already contacted node has this state. */
@@ -114,7 +131,7 @@ final class Round {
                 updated[i] = new ReplicaReport(updated[i].replica(), ReplicaState.TIMEOUT);
             }
         }
-        return new Round(replicaSets, primaries, updated);
+        return new Round(this, recipients, updated);
     }
 
     /**
@@ -218,8 +235,8 @@ final class Round {
 
     /** Whether no further response can fill a position. */
     boolean isComplete() {
-        for (NodeId primary : primaries) {
-            ReplicaState state = positionState(primary);
+        for (NodeId recipient : recipients) {
+            ReplicaState state = positionState(recipient);
             if (state == ReplicaState.PENDING || state == ReplicaState.TIMEOUT) {
                 return false;
             }
@@ -265,7 +282,7 @@ final class Round {
     @Nullable Target nextFallbackFor(NodeId primary, Predicate<NodeId> isEligible) {
         for (ReplicaSet set : replicaSets) {
             for (NodeId fallback : set.fallbacks()) {
-                if (!primaries.contains(fallback)
+                if (!recipients.contains(fallback)
                         && !wasContacted(fallback)
                         && isEligible.test(fallback)) {
                     return new Target(fallback, primary);
@@ -303,7 +320,7 @@ final class Round {
             boolean canStillRespond =
                     report.state() == ReplicaState.PENDING
                             || report.state() == ReplicaState.TIMEOUT;
-            if (canStillRespond && primaries.contains(report.replica().intendedPrimary())) {
+            if (canStillRespond && recipients.contains(report.replica().intendedPrimary())) {
                 awaited.add(report.replica());
             }
         }
@@ -318,6 +335,11 @@ final class Round {
     /** The primaries of all replica sets, starting with those of the first set. */
     List<NodeId> primaries() {
         return primaries;
+    }
+
+    /** The primaries, followed by the replicas that receive a write without counting. */
+    List<NodeId> recipients() {
+        return recipients;
     }
 
     /** Whether the primary, or a fallback for it, has responded successfully. */

@@ -7,11 +7,9 @@ import coterie.replication.api.QuorumSpec;
 import coterie.replication.shard.ReplicationOperation;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.NodeId;
-import coterie.ring.PreferenceList;
 import coterie.ring.Target;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.version.Siblings;
-import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -42,10 +40,7 @@ final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMe
         super(shard, read.key(), timeoutNanos, read.trace(), listener);
         this.merged = replies.merged();
         this.replies = replies;
-        List<PreferenceList> lists =
-                shard.rings().writePreferenceLists(key(), quorum.maxReplicaCount());
-
-        this.round = Round.of(lists, quorum);
+        this.round = Round.of(shard.placement().writeLists(key(), quorum), quorum);
         this.replicaCount = Math.max(replies.replicaCount(), round.maxReplicaCount());
     }
 

@@ -47,6 +47,9 @@ import org.jspecify.annotations.Nullable;
  * primary, and stores the record as a hint. The client gets its response after W acknowledgements,
  * as counted by {@link Round}. This node stores a hint for each primary that ends up with neither
  * the record nor a fallback.
+ *
+ * <p>With several regions, the replicas outside the request's preference list get the record too,
+ * or else a hint. The client never waits for them.
  */
 final class WriteOperation extends ReplicationOperation<WriteOutcome> implements UpdateListener {
 
@@ -425,7 +428,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     @Override
     protected void onReplicaResult(NodeId node, ReplicaState state) {
         tracer().recordReply(node, state);
-        if (state == ReplicaState.OK && !node.equals(self.node())) {
+        if (state == ReplicaState.OK && !node.equals(self.node()) && countsTowardsQuorum(node)) {
             long nowNanos = shard().environment().nanos();
             coordinator.peerWriteLatency().recordAck(node, nowNanos);
             if (!hasPeerAcknowledged) {
@@ -442,6 +445,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             storeHint(primary);
         }
         checkQuorum();
+    }
+
+    private boolean countsTowardsQuorum(NodeId node) {
+        return round.primaries().contains(round.targetOf(node).intendedPrimary());
     }
 
     private void checkQuorum() {
@@ -467,7 +474,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
      * ahead, and reads may no longer use the replicas that acknowledged.
      */
     private WriteOutcome outcomeAfterQuorum() {
-        if (!quorum.isSloppy() && !shard().mayServeStrict()) {
+        if (!shard().mayServe(quorum.kind())) {
             shard().recordEvent(Event.LEASE_MISSING);
             return round.quorumNotMet(Failure.Outcome.UNKNOWN).withExpiredLease(shard().self());
         }
@@ -496,13 +503,13 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     /**
-     * Stores a hint for each primary that has not acknowledged, either directly or through a
+     * Stores a hint for each replica that has not acknowledged, either directly or through a
      * fallback.
      */
     private void storeHintsAndEnd() {
-        for (NodeId primary : round.primaries()) {
-            if (!round.isPositionFilled(primary)) {
-                storeHint(primary);
+        for (NodeId recipient : round.recipients()) {
+            if (!round.isPositionFilled(recipient)) {
+                storeHint(recipient);
             }
         }
         endWithoutResult();

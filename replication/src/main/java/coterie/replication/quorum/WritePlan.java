@@ -6,6 +6,7 @@ import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
+import coterie.ring.Topology;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,31 +24,40 @@ final class WritePlan {
      * @param self this node, as a primary or as the fallback for one
      */
     static Round of(ShardContext shard, Key key, QuorumSpec quorum, Target self) {
-        Round plan =
-                Round.of(shard.rings().writePreferenceLists(key, quorum.maxReplicaCount()), quorum);
+        Round plan = newRound(shard, key, quorum);
         Target localTarget =
-                plan.primaries().contains(self.node()) ? Target.primary(self.node()) : self;
+                plan.recipients().contains(self.node()) ? Target.primary(self.node()) : self;
         plan = plan.withState(localTarget, ReplicaState.PENDING);
-        for (NodeId primary : plan.primaries()) {
-            if (!primary.equals(localTarget.intendedPrimary())) {
+        for (NodeId recipient : plan.recipients()) {
+            if (!recipient.equals(localTarget.intendedPrimary())) {
                 Target fallback =
-                        isAvailable(shard, primary) ? null : nextFallbackFor(shard, primary, plan);
-                Target target = fallback == null ? Target.primary(primary) : fallback;
+                        isAvailable(shard, recipient) || !plan.primaries().contains(recipient)
+                                ? null
+                                : nextFallbackFor(shard, recipient, plan);
+                Target target = fallback == null ? Target.primary(recipient) : fallback;
                 plan = plan.withState(target, ReplicaState.PENDING);
             }
         }
         return plan;
     }
 
-    /** Returns a round in which all primaries are pending, whether they are reachable or not. */
+    /** Returns a round in which all replicas are pending, whether they are reachable or not. */
     static Round ofPrimaries(ShardContext shard, Key key, QuorumSpec quorum, Target self) {
-        Round plan =
-                Round.of(shard.rings().writePreferenceLists(key, quorum.maxReplicaCount()), quorum)
-                        .withState(self, ReplicaState.PENDING);
-        for (NodeId primary : plan.primaries()) {
-            plan = plan.withState(Target.primary(primary), ReplicaState.PENDING);
+        Round plan = newRound(shard, key, quorum).withState(self, ReplicaState.PENDING);
+        for (NodeId recipient : plan.recipients()) {
+            plan = plan.withState(Target.primary(recipient), ReplicaState.PENDING);
         }
         return plan;
+    }
+
+    private static Round newRound(ShardContext shard, Key key, QuorumSpec quorum) {
+        Round round = Round.of(shard.placement().writeLists(key, quorum), quorum);
+        Topology topology = shard.rings().topology();
+        return topology.hasSeveralRegions()
+                ? round.withRecipients(
+                        topology.writeReplicas(
+                                shard.rings().partitionOf(key), quorum.maxReplicaCount()))
+                : round;
     }
 
     static boolean isAvailable(ShardContext shard, NodeId node) {

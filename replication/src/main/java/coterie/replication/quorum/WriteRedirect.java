@@ -94,7 +94,7 @@ final class WriteRedirect {
                         coordinator,
                         request.withTimeout(remainingNanos).withLatestWriteMillis(minimumMillis),
                         quorum,
-                        shard.rings().readPreferenceList(request.key(), quorum.n()),
+                        shard.placement().readList(request.key(), quorum),
                         List.of(replica),
                         outcome -> onOutcome(outcome, deadline - shard.environment().nanos()))
                 .start();
@@ -107,7 +107,7 @@ final class WriteRedirect {
         }
         if (wasNotApplied(outcome)
                 && remainingNanos > 0
-                && coordinator.isReplica(request.key(), quorum.n())) {
+                && coordinator.isPrimary(request.key(), quorum)) {
             coordinator.write(
                     request.withTimeout(remainingNanos),
                     Target.primary(shard.self()),

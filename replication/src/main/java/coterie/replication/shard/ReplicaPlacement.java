@@ -1,9 +1,14 @@
 package coterie.replication.shard;
 
+import coterie.replication.api.Quorum;
+import coterie.replication.api.QuorumSpec;
+import coterie.ring.Key;
+import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PendingRingChange;
 import coterie.ring.PendingRingChange.Step;
+import coterie.ring.PreferenceList;
 import coterie.ring.Replicas;
 import coterie.ring.Ring;
 import java.util.List;
@@ -12,16 +17,68 @@ import java.util.TreeSet;
 
 /**
  * Looks up the current and future replicas of a partition in the active rings. One ring is active
- * when the cluster is settled, and two during a ring change.
+ * when the cluster is settled, and two during a ring change. It also selects the preference list in
+ * which a request counts its quorum: that of this node's region, or the global one.
  */
 public final class ReplicaPlacement {
 
     private final NodeId self;
     private final Rings rings;
+    private final String region;
 
     ReplicaPlacement(NodeId self, Rings rings) {
         this.self = self;
         this.rings = rings;
+        Member member = rings.metadata().membership().member(self);
+        this.region = member == null ? Member.HOME_REGION : member.region();
+    }
+
+    /** Returns the list in which a read counts its quorum. */
+    public PreferenceList readList(PartitionId partition, int n, Quorum.Kind kind) {
+        return kind.usesLocalList()
+                ? rings.readRing().localPreferenceList(partition, n, region)
+                : rings.readRing().preferenceList(partition, n);
+    }
+
+    /** Returns the list of the quorum's own N. */
+    public PreferenceList readList(Key key, QuorumSpec quorum) {
+        return readList(rings.partitionOf(key), quorum.n(), quorum.kind());
+    }
+
+    /** Returns the lists in each of which a write needs a quorum. */
+    public List<PreferenceList> writeLists(PartitionId partition, int n, Quorum.Kind kind) {
+        return kind.usesLocalList()
+                ? rings.topology().localWritePreferenceLists(partition, n, region)
+                : rings.topology().writePreferenceLists(partition, n);
+    }
+
+    /** Returns the lists of the quorum's largest N. */
+    public List<PreferenceList> writeLists(Key key, QuorumSpec quorum) {
+        return writeLists(rings.partitionOf(key), quorum.maxReplicaCount(), quorum.kind());
+    }
+
+    /** Returns the number of nodes in a read's list, which limits its N. */
+    public int listSize(Quorum.Kind kind) {
+        return kind.usesLocalList()
+                ? rings.readRing().localListSize(region)
+                : rings.readRing().nonStandbyCount();
+    }
+
+    /**
+     * Whether a request needs a ring lease. A region that is cut off cannot renew its leases, so a
+     * local quorum needs none if there are several.
+     */
+    public boolean needsLease(Quorum.Kind kind) {
+        return switch (kind) {
+            case SLOPPY -> false;
+            case LOCAL -> !rings.readRing().hasSeveralRegions();
+            case STRICT, SESSION -> true;
+        };
+    }
+
+    public boolean isInOwnRegion(NodeId node) {
+        Member member = rings.metadata().membership().member(node);
+        return member != null && member.region().equals(region);
     }
 
     /** Returns the replicas in the ring that serves reads. */

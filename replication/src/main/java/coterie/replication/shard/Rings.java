@@ -6,10 +6,8 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.ring.PreferenceList;
 import coterie.ring.Ring;
 import coterie.ring.Topology;
-import java.util.List;
 
 /** One shard's copy of the active rings and the rest of the cluster metadata. */
 public final class Rings {
@@ -66,25 +64,5 @@ public final class Rings {
 
     public PartitionId partitionOf(Key key) {
         return readRing().partitioner().of(key);
-    }
-
-    /**
-     * Returns the key's preference list in the read ring, with n primaries, or fewer in a smaller
-     * cluster.
-     */
-    public PreferenceList readPreferenceList(Key key, int n) {
-        return readPreferenceList(partitionOf(key), n);
-    }
-
-    /** Returns the partition's preference list in the read ring. */
-    public PreferenceList readPreferenceList(PartitionId partition, int n) {
-        return readRing().preferenceList(partition, n);
-    }
-
-    /**
-     * Returns the key's preference list in each active ring. A write needs a quorum in all of them.
-     */
-    public List<PreferenceList> writePreferenceLists(Key key, int n) {
-        return topology.writePreferenceLists(partitionOf(key), n);
     }
 }

@@ -1,6 +1,7 @@
 package coterie.replication.shard;
 
 import coterie.replication.api.Failure;
+import coterie.replication.api.Quorum;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.transport.message.PeerReply;
@@ -200,6 +201,11 @@ public final class ShardContext {
     /** Whether the ring lease allows this node to serve strict requests now. */
     public boolean mayServeStrict() {
         return node.mayServeStrict(environment().nanos());
+    }
+
+    /** Whether a request of this kind needs no ring lease, or this node has one. */
+    public boolean mayServe(Quorum.Kind kind) {
+        return !placement.needsLease(kind) || mayServeStrict();
     }
 
     /**

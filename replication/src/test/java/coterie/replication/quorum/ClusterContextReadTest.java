@@ -46,12 +46,17 @@ class ClusterContextReadTest {
                     .filter(candidate ->
                             shard.context()
                                     .rings()
-                                    .readPreferenceList(candidate, 3)
+                                    .readRing()
+                                    .preferenceList(
+                                            shard.context().rings().partitionOf(candidate), 3)
                                     .isPrimary(ShardFixture.N1))
                     .findFirst()
                     .orElseThrow();
     private final PreferenceList preferenceList =
-            shard.context().rings().readPreferenceList(key, 3);
+            shard.context()
+                    .rings()
+                    .readRing()
+                    .preferenceList(shard.context().rings().partitionOf(key), 3);
     private final List<ReadOutcome> outcomes = new ArrayList<>();
 
     private static Siblings writtenBy(Actor actor) {

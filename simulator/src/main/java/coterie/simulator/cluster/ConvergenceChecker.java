@@ -137,18 +137,17 @@ final class ConvergenceChecker {
      * verified records first. A corrupt record may stay unrepaired until the next scrub or read.
      */
     private List<RecordLookup> replicaRecords(Key key) {
-        List<RecordLookup> lookups = new ArrayList<>();
         int replicaCount = 1;
         for (NodeId node : cluster.primaries(key, StoredRecord.MAX_REPLICA_COUNT)) {
-            RecordLookup lookup = cluster.machine(node).durableRecord(key);
-            lookups.add(lookup);
-            replicaCount =
-                    lookup instanceof RecordLookup.Found(var record)
-                            ? Math.max(replicaCount, record.replicaCount())
-                            : replicaCount;
+            if (cluster.machine(node).durableRecord(key)
+                    instanceof RecordLookup.Found(var record)) {
+                replicaCount = Math.max(replicaCount, record.replicaCount());
+            }
         }
-        List<RecordLookup> replicas =
-                new ArrayList<>(lookups.subList(0, Math.min(replicaCount, lookups.size())));
+        List<RecordLookup> replicas = new ArrayList<>();
+        for (NodeId node : cluster.primaries(key, replicaCount)) {
+            replicas.add(cluster.machine(node).durableRecord(key));
+        }
         replicas.sort(Comparator.comparing(lookup -> !lookup.verified()));
         return replicas;
     }

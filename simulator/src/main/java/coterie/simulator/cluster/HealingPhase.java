@@ -53,6 +53,7 @@ final class HealingPhase {
     private final ResponseChecker checker;
     private final Deque<Key> keysToRead;
     private final Deque<String> bucketsToList;
+    private boolean hasRepairedAfterReads;
     private boolean done;
 
     HealingPhase(SimulatedCluster cluster, SplittableRandom random) {
@@ -163,6 +164,12 @@ final class HealingPhase {
 
     private void runNextCheck() {
         Key key = keysToRead.poll();
+        if (key == null && cluster.scenario().hasRegions() && !hasRepairedAfterReads) {
+            // The reads have raised each record's N, but only in the global preference list.
+            hasRepairedAfterReads = true;
+            new ConvergenceChecker(cluster, this::runNextCheck).start();
+            return;
+        }
         String bucket = key == null ? bucketsToList.poll() : null;
         if (key != null) {
             checkKey(key, 1);
@@ -251,7 +258,9 @@ final class HealingPhase {
 
     private List<RecordLookup> replicaRecords(Key key) {
         List<RecordLookup> lookups = new ArrayList<>();
-        for (NodeId node : cluster.primaries(key, cluster.minPartitionOwnerCount())) {
+        int n = cluster.minPartitionOwnerCount();
+        for (NodeId node :
+                cluster.ring().preferenceList(cluster.partitioner().of(key), n).primaries()) {
             lookups.add(cluster.machine(node).durableRecord(key));
         }
         return lookups;

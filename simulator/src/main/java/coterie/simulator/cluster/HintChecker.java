@@ -307,12 +307,8 @@ final class HintChecker {
                         .get(hintId.holder());
         boolean holderStays = holderState != null && holderState != MemberState.LEAVING;
         return holderStays
-                && cluster
-                        .topology()
-                        .writePreferenceLists(
-                                cluster.partitioner().of(hintId.key()), record.replicaCount())
-                        .stream()
-                        .allMatch(list -> list.isPrimary(hintId.target()));
+                && cluster.isPrimaryInAllRings(
+                        cluster.machine(hintId.target()), hintId.key(), record.replicaCount());
     }
 
     /**

@@ -3,15 +3,19 @@ package coterie.simulator.cluster;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * The guarantees that the cluster has given for one key: the writes that it acknowledged, and those
  * that majority reads returned.
  *
  * <p>The guarantees that apply to a request are fixed when it starts. Later ones do not constrain
- * its response.
+ * its response. A quorum constrains only quorums of the same <em>scope</em>: a region, or {@link
+ * #GLOBAL}.
  */
 final class KeyGuarantees {
+
+    static final String GLOBAL = "";
 
     private final KeyHistory history;
     private final Violations violations;
@@ -23,9 +27,9 @@ final class KeyGuarantees {
         this.violations = violations;
     }
 
-    private record AcknowledgedWrite(Write write, int n, int w) {}
+    private record AcknowledgedWrite(Write write, int n, int w, String scope) {}
 
-    private record CompletedRead(BitSet knownWrites, int n, int r) {}
+    private record CompletedRead(BitSet knownWrites, int n, int r, String scope) {}
 
     /**
      * The writes that a response must reflect.
@@ -36,16 +40,18 @@ final class KeyGuarantees {
     record RequiredWrites(BitSet written, BitSet returned) {}
 
     /** Returns the writes that a read starting now must reflect. */
-    RequiredWrites requiredWrites(int n, int r) {
+    RequiredWrites requiredWrites(int n, int r, String scope) {
         BitSet written = new BitSet();
         for (AcknowledgedWrite ack : acknowledgedWrites) {
-            if (quorumsIntersect(ack.n(), ack.w(), n, r)) {
+            if (ack.scope().equals(scope) && quorumsIntersect(ack.n(), ack.w(), n, r)) {
                 written.set(ack.write().index());
             }
         }
         BitSet returned = new BitSet();
         for (CompletedRead read : completedReads) {
-            if (2 * read.r() > read.n() && quorumsIntersect(read.n(), read.r(), n, r)) {
+            if (read.scope().equals(scope)
+                    && 2 * read.r() > read.n()
+                    && quorumsIntersect(read.n(), read.r(), n, r)) {
                 returned.or(read.knownWrites());
             }
         }
@@ -65,8 +71,23 @@ final class KeyGuarantees {
      * earlier quorums, but all guaranteed writes must still exist at the end of the run.
      */
     void invalidateQuorums() {
-        acknowledgedWrites.replaceAll(ack -> new AcknowledgedWrite(ack.write(), ack.n(), 0));
-        completedReads.replaceAll(read -> new CompletedRead(read.knownWrites(), read.n(), 0));
+        invalidateQuorums(_ -> true);
+    }
+
+    /** Like {@link #invalidateQuorums()}, for the local quorums of one region. */
+    void invalidateQuorums(String region) {
+        invalidateQuorums(region::equals);
+    }
+
+    private void invalidateQuorums(Predicate<String> isAffected) {
+        acknowledgedWrites.replaceAll(ack ->
+                isAffected.test(ack.scope())
+                        ? new AcknowledgedWrite(ack.write(), ack.n(), 0, ack.scope())
+                        : ack);
+        completedReads.replaceAll(read ->
+                isAffected.test(read.scope())
+                        ? new CompletedRead(read.knownWrites(), read.n(), 0, read.scope())
+                        : read);
     }
 
     /** Checks that a response reflects the required writes. */
@@ -104,11 +125,11 @@ final class KeyGuarantees {
                         + history.key());
     }
 
-    void recordAcknowledgedWrite(Write write, int n, int w) {
-        acknowledgedWrites.add(new AcknowledgedWrite(write, n, w));
+    void recordAcknowledgedWrite(Write write, int n, int w, String scope) {
+        acknowledgedWrites.add(new AcknowledgedWrite(write, n, w, scope));
     }
 
-    void recordRead(int n, int r, BitSet knownWrites) {
-        completedReads.add(new CompletedRead(knownWrites, n, r));
+    void recordRead(int n, int r, String scope, BitSet knownWrites) {
+        completedReads.add(new CompletedRead(knownWrites, n, r, scope));
     }
 }

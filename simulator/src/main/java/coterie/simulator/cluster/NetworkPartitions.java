@@ -24,6 +24,10 @@ final class NetworkPartitions {
 
     void injectRandom() {
         List<NodeId> nodes = shuffledNodes();
+        if (cluster.scenario().hasRegions() && random.nextBoolean()) {
+            isolateRegion(cluster.regionOf(nodes.getFirst()));
+            return;
+        }
         switch (random.nextInt(10)) {
             case 0, 1 -> cluster.network().block(nodes.get(0), nodes.get(1));
             case 2, 3 -> disconnect(nodes.get(0), nodes.get(1));
@@ -31,6 +35,17 @@ final class NetworkPartitions {
             case 7 -> reduceToRing(nodes);
             case 8 -> reduceToStar(nodes);
             default -> flap(nodes.get(0), nodes.get(1), FLAPS);
+        }
+    }
+
+    void isolateRegion(String region) {
+        for (NodeId node : cluster.nodes()) {
+            for (NodeId peer : cluster.nodes()) {
+                if (cluster.regionOf(node).equals(region)
+                        && !cluster.regionOf(peer).equals(region)) {
+                    disconnect(node, peer);
+                }
+            }
         }
     }
 

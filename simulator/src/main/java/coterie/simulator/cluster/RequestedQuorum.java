@@ -4,8 +4,11 @@ import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.ReplicaCount;
+import coterie.ring.PartitionId;
+import coterie.ring.PreferenceList;
 import coterie.ring.Topology;
 import coterie.storage.StoredRecord;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +53,23 @@ record RequestedQuorum(
         return receipt.replicas().stream()
                 .allMatch(replica ->
                         replica.isPrimary()
-                                && (!isSloppy() || topology.isActiveInAllRings(replica.node())));
+                                && (!(isSloppy() || isLocal())
+                                        || topology.isActiveInAllRings(replica.node())));
+    }
+
+    boolean isLocal() {
+        return kind == Quorum.Kind.LOCAL;
+    }
+
+    RequestedQuorum asLocal() {
+        return new RequestedQuorum(n, count, Quorum.Kind.LOCAL, resolvedN, required);
+    }
+
+    /** The lists in which a write that is coordinated in the region needs this quorum. */
+    List<PreferenceList> writeLists(Topology topology, PartitionId partition, String region) {
+        return isSloppy() || isLocal()
+                ? topology.localWritePreferenceLists(partition, resolvedN, region)
+                : topology.writePreferenceLists(partition, resolvedN);
     }
 
     boolean isSloppy() {

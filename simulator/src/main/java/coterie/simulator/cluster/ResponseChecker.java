@@ -21,6 +21,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Checks every response that a client receives against the true history of its key. */
@@ -55,7 +56,10 @@ final class ResponseChecker {
                 quorum,
                 minContext,
                 cluster.guarantees(key)
-                        .requiredWrites(quorum.resolvedN(), quorum.guaranteedPrimaries()),
+                        .requiredWrites(
+                                quorum.resolvedN(),
+                                quorum.guaranteedPrimaries(),
+                                scope(quorum, process.self())),
                 cluster.history(key).obsoleteWrites());
     }
 
@@ -93,13 +97,18 @@ final class ResponseChecker {
             CausalContext context = read.siblings().context();
             BitSet knownWrites = history.checkSiblings(read.siblings(), reader);
             history.requireNoResurrection(read.siblings(), obsoleteWrites, reader);
-            if (!anyReplicaRestored(read.receipt(), request)) {
+            int primaries = guaranteedPrimaries(key, quorum, read.receipt());
+            if (primaries > 0 && !anyReplicaRestored(read.receipt(), request)) {
                 cluster.guarantees(key).check(requiredWrites, knownWrites, reader);
             }
             boolean isDurable = quorum.guaranteesDurability(read.receipt(), cluster.topology());
             if (isDurable && !anyReplicaLostData(read.receipt(), request)) {
                 cluster.guarantees(key)
-                        .recordRead(quorum.resolvedN(), quorum.guaranteedPrimaries(), knownWrites);
+                        .recordRead(
+                                quorum.resolvedN(),
+                                primaries,
+                                scope(quorum, read.receipt().coordinator()),
+                                knownWrites);
             }
             history.recordClientContext(context, knownWrites, reader);
             if (minContext != null) {
@@ -223,7 +232,10 @@ final class ResponseChecker {
                 if (!anyReplicaLostData(receipt, request)) {
                     cluster.guarantees(key)
                             .recordAcknowledgedWrite(
-                                    write, quorum.resolvedN(), quorum.guaranteedPrimaries());
+                                    write,
+                                    quorum.resolvedN(),
+                                    guaranteedPrimaries(key, quorum, receipt),
+                                    scope(quorum, receipt.coordinator()));
                     receipt.replicas().forEach(replica -> checkDurable(write, replica));
                 }
             }
@@ -294,6 +306,37 @@ final class ResponseChecker {
         }
     }
 
+    private String scope(RequestedQuorum quorum, NodeId coordinator) {
+        return quorum.isLocal() ? cluster.regionOf(coordinator) : KeyGuarantees.GLOBAL;
+    }
+
+    /**
+     * A local quorum needs no lease, so it guarantees nothing if its coordinator has missed a
+     * change of the region's primaries. Nor does it in a region that is joining or leaving.
+     */
+    private int guaranteedPrimaries(Key key, RequestedQuorum quorum, QuorumReceipt receipt) {
+        Topology used = cluster.metadataChecker().topology(receipt.epoch());
+        if (!quorum.isLocal() || used == null) {
+            return quorum.guaranteedPrimaries();
+        }
+        String region = cluster.regionOf(receipt.coordinator());
+        PartitionId partition = cluster.partitioner().of(key);
+        Topology latest = cluster.topology();
+        List<NodeId> currentPrimaries =
+                quorum.writeLists(latest, partition, region).getFirst().primaries();
+        boolean isCurrent =
+                used.epoch().equals(latest.epoch())
+                        || Stream.of(used, latest)
+                                .flatMap(rings ->
+                                        quorum.writeLists(rings, partition, region).stream())
+                                .allMatch(list -> list.primaries().equals(currentPrimaries));
+        return isCurrent
+                        && SimulatedCluster.hasReplicasInAllRings(used, region)
+                        && SimulatedCluster.hasReplicasInAllRings(latest, region)
+                ? quorum.guaranteedPrimaries()
+                : 0;
+    }
+
     /** Whether a replica in the receipt has lost data since the request started. */
     private boolean anyReplicaLostData(QuorumReceipt receipt, ClientRequest request) {
         return receipt.replicas().stream()
@@ -333,12 +376,10 @@ final class ResponseChecker {
         }
         PartitionId partition = cluster.partitioner().of(key);
         int n = quorum.resolvedN();
-        List<PreferenceList> writeLists = topology.writePreferenceLists(partition, n);
+        List<PreferenceList> writeLists =
+                quorum.writeLists(topology, partition, cluster.regionOf(receipt.coordinator()));
         List<PreferenceList> preferenceLists =
-                readStartTopology == null
-                        ? writeLists
-                        : List.of(
-                                topology.readRing().preferenceList(partition, quorum.resolvedN()));
+                readStartTopology == null ? writeLists : writeLists.subList(0, 1);
         List<NodeId> representedPrimaries =
                 receipt.replicas().stream().map(Target::intendedPrimary).toList();
         boolean isValid =
@@ -358,7 +399,7 @@ final class ResponseChecker {
                         + receipt
                         + " for the preference lists "
                         + preferenceLists);
-        if (!quorum.isSloppy()) {
+        if (!quorum.isSloppy() && !quorum.isLocal()) {
             Topology latestTopology =
                     cluster.metadataChecker().topologyAtResponse(receipt, request.node());
             boolean intersects =

@@ -44,21 +44,31 @@ final class RingChangeGenerator {
     @Nullable PlannedChange draw(Membership membership) {
         List<Member> members = List.copyOf(membership.ring().members());
         Member member = members.get(random.nextInt(members.size()));
-        boolean hasMaxMembers = members.size() >= cluster.scenario().churn().maxMembers();
+        List<Member> region =
+                members.stream().filter(other -> other.region().equals(member.region())).toList();
+        if (cluster.scenario().hasRegions() && random.nextInt(3) == 0) {
+            return planRegionChange(membership, region);
+        }
+        boolean hasMaxMembers = region.size() >= cluster.scenario().churn().maxMembers();
         return switch (random.nextInt(13)) {
             case 10, 11, 12 ->
                     planTwoMemberChange(
                             membership,
                             member.id(),
                             members.get(random.nextInt(members.size())).id());
-            case 0, 1, 2 -> hasMaxMembers ? planLeave(membership, member) : planJoin();
+            case 0, 1, 2 ->
+                    hasMaxMembers
+                            ? planLeave(membership, member)
+                            : planJoin(membership, member.region());
             case 3, 4 -> planLeave(membership, member);
             case 5 -> planDeadRemoval(membership, new RingChange.Remove(member.id(), false));
             case 6, 7 -> planReplacement(membership, member, false);
             case 8 -> planReplacement(membership, member, true);
             default ->
                     planIfAccepted(
-                            membership, new RingChange.Reshape(randomMember(member.id())), null);
+                            membership,
+                            new RingChange.Reshape(randomMember(member.id(), member.region())),
+                            null);
         };
     }
 
@@ -82,7 +92,9 @@ final class RingChangeGenerator {
         Machine newMachine = addMachine();
         return new PlannedChange(
                 new RingChange.Replace(
-                        departing, randomMember(newMachine.id()), planned.removesDeadMachine()),
+                        departing,
+                        randomMember(newMachine.id(), cluster.regionOf(departing)),
+                        planned.removesDeadMachine()),
                 newMachine,
                 planned.removesDeadMachine());
     }
@@ -110,18 +122,42 @@ final class RingChangeGenerator {
                         BucketProperties.Conflict.SIBLINGS));
     }
 
-    private Member randomMember(NodeId id) {
-        return new Member(id, "zone-" + random.nextInt(ZONES), random.nextInt(1, MAX_WEIGHT + 1));
+    private Member randomMember(NodeId id, String region) {
+        return new Member(
+                id, "zone-" + random.nextInt(ZONES), random.nextInt(1, MAX_WEIGHT + 1), region);
     }
 
-    private PlannedChange planJoin() {
+    /** A region of standbys gets replicas. Any other loses them, leaves, or is destroyed. */
+    private @Nullable PlannedChange planRegionChange(Membership membership, List<Member> region) {
+        Function<Function<Member, RingChange>, RingChange> forAll =
+                changeFor -> RingChange.of(region.stream().map(changeFor).toList());
+        boolean hasReplicas = region.stream().anyMatch(Member::canOwnPartitions);
+        // With strong keys, an operator might have to accept a loss after a removal.
+        return switch (hasReplicas ? random.nextInt(cluster.hasStrongKeys() ? 2 : 4) : 0) {
+            case 0 ->
+                    planIfAccepted(
+                            membership,
+                            forAll.apply(member ->
+                                    new RingChange.Reshape(member.withWeight(hasReplicas ? 0 : 1))),
+                            null);
+            case 1 ->
+                    planIfAccepted(
+                            membership,
+                            forAll.apply(member -> new RingChange.Leave(member.id(), false)),
+                            null);
+            default ->
+                    planDeadRemoval(
+                            membership,
+                            forAll.apply(member -> new RingChange.Remove(member.id(), false)));
+        };
+    }
+
+    private PlannedChange planJoin(Membership membership, String region) {
         Machine newMachine = addMachine();
-        Member member = randomMember(newMachine.id());
-        boolean asStandby = random.nextInt(4) == 0;
+        Member member = randomMember(newMachine.id(), region);
+        boolean asStandby = random.nextInt(4) == 0 || !membership.ring().regions().contains(region);
         return new PlannedChange(
-                new RingChange.Join(asStandby ? new Member(member.id(), member.zone(), 0) : member),
-                newMachine,
-                false);
+                new RingChange.Join(asStandby ? member.withWeight(0) : member), newMachine, false);
     }
 
     private @Nullable PlannedChange planLeave(Membership membership, Member member) {
@@ -134,10 +170,13 @@ final class RingChangeGenerator {
         List<Member> standbys =
                 membership.ring().members().stream()
                         .filter(other -> !other.canOwnPartitions() && !other.equals(member))
+                        .filter(other -> other.region().equals(member.region()))
                         .toList();
         Machine newMachine = standbys.isEmpty() ? addMachine() : null;
         Member replacement =
-                newMachine == null ? standbys.getFirst() : randomMember(newMachine.id());
+                newMachine == null
+                        ? standbys.getFirst()
+                        : randomMember(newMachine.id(), member.region());
         RingChange change = new RingChange.Replace(member.id(), replacement, isDead);
         PlannedChange planned =
                 isDead
@@ -189,7 +228,8 @@ final class RingChangeGenerator {
             case 1 ->
                     planIfAccepted(
                             membership,
-                            forBoth.apply(id -> new RingChange.Reshape(randomMember(id))),
+                            forBoth.apply(id ->
+                                    new RingChange.Reshape(randomMember(id, cluster.regionOf(id)))),
                             null);
             default ->
                     planDeadRemoval(

@@ -60,6 +60,9 @@ public record Scenario(
     /** The factor by which the intervals between failures grow in a long run. */
     private static final long LONG_RUN_FAILURE_INTERVAL_FACTOR = 20;
 
+    /** The extra delay of a message between two regions, which is half of a round trip. */
+    static final long REGION_DELAY_NANOS = 40 * MILLIS;
+
     private static final int FIXED_PARTITIONS = 8;
     private static final int TRANSCRIPT_KEYS = 16;
 
@@ -264,6 +267,48 @@ public record Scenario(
                         false,
                         LogProtocol.PAXOS),
                 fault);
+    }
+
+    /**
+     * Returns a copy with further regions of three or four nodes. If the ring can change, there is
+     * also a region of standbys.
+     *
+     * @param regionCount the number of regions with replicas, including the home region
+     */
+    public Scenario withRegions(int regionCount) {
+        SplittableRandom random = new SplittableRandom(seed ^ 0x4E_610);
+        List<Member> members = new ArrayList<>(ring.members());
+        List<Integer> shardCounts = new ArrayList<>(shards);
+        int lastRegion = churn.ringChangeCount() > 0 ? regionCount : regionCount - 1;
+        for (int region = 1; region <= lastRegion; region++) {
+            for (int number = random.nextInt(3) == 0 ? 4 : 3; number > 0; number--) {
+                NodeId id = new NodeId("r" + region + "n" + number);
+                int weight = region < regionCount ? random.nextInt(1, 3) : 0;
+                members.add(new Member(id, "zone-" + number % 2, weight, "region-" + region));
+                shardCounts.add(random.nextInt(1, 3));
+            }
+        }
+        return new Scenario(
+                seed,
+                Ring.initial(members, ring.partitioner().partitions()),
+                shardCounts,
+                keys,
+                clients,
+                requests,
+                thinkTimeNanos,
+                maxRequestsInFlight,
+                maxSiblings,
+                networkFaults,
+                nodeFailures,
+                latency,
+                repairConfig,
+                churn,
+                fault);
+    }
+
+    /** Whether any initial member is outside the home region. */
+    boolean hasRegions() {
+        return !ring.members().stream().allMatch(Member::isInHomeRegion);
     }
 
     /** Returns a copy without network faults or node failures. */

@@ -196,6 +196,9 @@ final class SimulatedClient {
 
     private RequestedQuorum drawQuorum() {
         RequestedQuorum quorum = RequestedQuorum.draw(random, cluster.maxReplicaCount());
+        if (cluster.scenario().hasRegions() && random.nextInt(3) == 0) {
+            quorum = quorum.asLocal();
+        }
         return cluster.scenario().churn().changesBucketProperties()
                 ? quorum.withExplicitDefaults()
                 : quorum;

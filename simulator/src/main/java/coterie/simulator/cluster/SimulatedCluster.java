@@ -10,6 +10,8 @@ import coterie.replication.shard.Event;
 import coterie.replication.testkit.ClockDrift;
 import coterie.replication.testkit.Network;
 import coterie.ring.Key;
+import coterie.ring.Member;
+import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
 import coterie.ring.Ring;
@@ -23,6 +25,7 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
@@ -30,6 +33,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * The state of a cluster simulation: the machines, the network, and the true history of every key.
@@ -45,6 +49,7 @@ final class SimulatedCluster {
     private final Network network;
     private double disconnectRate;
     private final Map<NodeId, Machine> machines = new TreeMap<>();
+    private final Map<NodeId, String> regions = new TreeMap<>();
     private final Map<Key, KeyHistory> histories = new TreeMap<>();
     private final Map<Key, KeyGuarantees> guarantees = new TreeMap<>();
     private final HintChecker hintChecker = new HintChecker(this);
@@ -95,11 +100,41 @@ final class SimulatedCluster {
         this.logProtocol = new SimulatedLogProtocol(scenario.churn().logProtocol());
         this.metadataChecker =
                 new MetadataLogChecker(violations, initial, initialSnapshot.voters());
+        recordRegions(initial.membership());
+        metadataChecker.addEpochListener(this::recordRegions);
         if (scenario.churn().hasMetadataLog()) {
             for (NodeId node : nodes) {
                 machine(node).setMetadataLogDisk(logProtocol.createDisk(initialSnapshot, random));
             }
         }
+    }
+
+    /** Local quorums guarantee nothing across a period in which their region has no replicas. */
+    private void recordRegions(Membership membership) {
+        for (NodeId node : membership.states().keySet()) {
+            regions.put(node, Objects.requireNonNull(membership.member(node)).region());
+        }
+        for (String region : new TreeSet<>(regions.values())) {
+            if (!hasReplicasInAllRings(membership.topology(), region)) {
+                guarantees.values().forEach(key -> key.invalidateQuorums(region));
+            }
+        }
+    }
+
+    static boolean hasReplicasInAllRings(Topology topology, String region) {
+        Ring otherRing = topology.extraWriteRing();
+        return topology.readRing().regions().contains(region)
+                && (otherRing == null || otherRing.regions().contains(region));
+    }
+
+    /** Also knows former members. */
+    String regionOf(NodeId node) {
+        return regions.getOrDefault(node, Member.HOME_REGION);
+    }
+
+    /** The delay that the distance between two nodes adds to each message. */
+    long distanceNanos(NodeId from, NodeId to) {
+        return regionOf(from).equals(regionOf(to)) ? 0 : Scenario.REGION_DELAY_NANOS;
     }
 
     private static Map<NodeId, MemberAddress> addresses(List<NodeId> nodes) {
@@ -168,11 +203,9 @@ final class SimulatedCluster {
         dotListeners.forEach(listener -> listener.accept(node));
     }
 
-    /** The first n nodes of the key's preference list, or all of them if there are fewer. */
+    /** The first n nodes of the key's preference list in each region, or all if there are fewer. */
     List<NodeId> primaries(Key key, int n) {
-        Ring ring = ring();
-        return ring.preferenceList(ring.partitioner().of(key), Math.min(n, ring.members().size()))
-                .primaries();
+        return ring().replicas(partitioner().of(key)).nodes(n);
     }
 
     Machine machine(NodeId id) {
@@ -202,14 +235,18 @@ final class SimulatedCluster {
         return topology().readRing();
     }
 
-    /** The smallest number of members that own partitions in any active ring. */
+    /** The smallest number of members that own partitions in any region of any active ring. */
     int minPartitionOwnerCount() {
+        return activeRings()
+                .flatMapToInt(ring -> ring.regions().stream().mapToInt(ring::localListSize))
+                .min()
+                .orElseThrow();
+    }
+
+    private Stream<Ring> activeRings() {
         Topology topology = topology();
-        int readRingOwners = topology.readRing().nonStandbyCount();
-        Ring otherRing = topology.extraWriteRing();
-        return otherRing == null
-                ? readRingOwners
-                : Math.min(readRingOwners, otherRing.nonStandbyCount());
+        return Stream.concat(
+                Stream.of(topology.readRing()), Stream.ofNullable(topology.extraWriteRing()));
     }
 
     /**
@@ -230,16 +267,13 @@ final class SimulatedCluster {
 
     /** The nodes that are primaries of the key in any active ring. */
     Set<NodeId> primariesInAnyRing(Key key, int replicaCount) {
-        Set<NodeId> currentPrimaries = new TreeSet<>();
-        topology()
-                .writePreferenceLists(partitioner().of(key), replicaCount)
-                .forEach(list -> currentPrimaries.addAll(list.primaries()));
-        return currentPrimaries;
+        return new TreeSet<>(topology().writeReplicas(partitioner().of(key), replicaCount));
     }
 
     boolean isPrimaryInAllRings(Machine machine, Key key, int replicaCount) {
-        return topology().writePreferenceLists(partitioner().of(key), replicaCount).stream()
-                .allMatch(list -> list.isPrimary(machine.id()));
+        return activeRings()
+                .allMatch(ring ->
+                        ring.replicas(partitioner().of(key)).contains(machine.id(), replicaCount));
     }
 
     /**

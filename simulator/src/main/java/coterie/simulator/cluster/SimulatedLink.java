@@ -59,7 +59,12 @@ final class SimulatedLink {
         Network network = cluster.network();
         boolean isPartitioned =
                 network.isBlocked(owner.self(), peer) || network.isBlocked(peer, owner.self());
-        long delay = isPartitioned ? CONNECT_TIMEOUT_NANOS : 3 * network.nextDelayNanos();
+        long delay =
+                isPartitioned
+                        ? CONNECT_TIMEOUT_NANOS
+                        : 3
+                                * (network.nextDelayNanos()
+                                        + cluster.distanceNanos(owner.self(), peer));
         schedule(
                 delay,
                 "connect",
@@ -106,7 +111,7 @@ final class SimulatedLink {
             boolean isDuplicate = copy > 0;
             cluster.scheduler()
                     .after(
-                            network.nextDelayNanos(),
+                            network.nextDelayNanos() + cluster.distanceNanos(owner.self(), peer),
                             taskName(packet.name()),
                             () -> deliver(peerProcess, packet, isDuplicate));
         }

@@ -342,7 +342,10 @@ final class AvailabilityCheck {
     }
 
     private Quorum.Kind randomQuorumKind() {
-        List<Quorum.Kind> kinds = List.of(Quorum.Kind.values());
+        List<Quorum.Kind> kinds = new ArrayList<>(List.of(Quorum.Kind.values()));
+        if (!cluster.scenario().hasRegions()) {
+            kinds.remove(Quorum.Kind.LOCAL);
+        }
         return kinds.get(random.nextInt(kinds.size()));
     }
 

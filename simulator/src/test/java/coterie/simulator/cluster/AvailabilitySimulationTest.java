@@ -9,6 +9,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -23,13 +24,19 @@ class AvailabilitySimulationTest {
     private static final long[] CLOCK_STEPS_MILLIS = {2_000, 8 * 3_600_000, -2_000, -8 * 3_600_000};
 
     private static void run(Seeds seeds) {
+        run(seeds, UnaryOperator.identity());
+    }
+
+    static void run(Seeds seeds, UnaryOperator<Scenario> variant) {
         List<String> failures = new ArrayList<>();
         Set<Event> observedEvents = EnumSet.noneOf(Event.class);
         for (long seed : seeds) {
             List<SimulatedCluster> clusters = new ArrayList<>();
             List<StrongKeyWorkload> workloads = new ArrayList<>();
             Simulation.run(
-                    Scenario.withRingChanges(seed, seed % 3 == 0 ? 2 : 0, PlantedFault.NONE),
+                    variant.apply(
+                            Scenario.withRingChanges(
+                                    seed, seed % 3 == 0 ? 2 : 0, PlantedFault.NONE)),
                     (_, _, _) -> {},
                     script -> {
                         clusters.add(script.cluster());

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -41,6 +42,10 @@ class ExpirySimulationTest {
     }
 
     private static void run(Seeds seeds) {
+        run(seeds, UnaryOperator.identity());
+    }
+
+    static void run(Seeds seeds, UnaryOperator<Scenario> variant) {
         List<String> violations = new ArrayList<>();
         Set<Event> observedEvents = EnumSet.noneOf(Event.class);
         Set<CoverageEvent> coverageEvents = EnumSet.noneOf(CoverageEvent.class);
@@ -49,7 +54,7 @@ class ExpirySimulationTest {
             List<ExpiryWorkload> workloads = new ArrayList<>();
             List<SimulatedCluster> clusters = new ArrayList<>();
             Simulation.runUntilHealing(
-                    scenario(seed),
+                    variant.apply(scenario(seed)),
                     (_, _, _) -> {},
                     script -> {
                         clusters.add(script.cluster());

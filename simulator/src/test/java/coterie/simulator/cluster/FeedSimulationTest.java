@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -17,6 +18,10 @@ import org.junit.jupiter.api.Test;
  */
 class FeedSimulationTest {
     private static void run(Seeds seeds) {
+        run(seeds, UnaryOperator.identity());
+    }
+
+    static void run(Seeds seeds, UnaryOperator<Scenario> variant) {
         List<String> violations = new ArrayList<>();
         Set<Event> observedEvents = EnumSet.noneOf(Event.class);
         Set<CoverageEvent> coverageEvents = EnumSet.noneOf(CoverageEvent.class);
@@ -26,7 +31,7 @@ class FeedSimulationTest {
             List<ExpiryWorkload> expiryWorkloads = new ArrayList<>();
             List<FeedWorkload> feedWorkloads = new ArrayList<>();
             Simulation.runUntilHealing(
-                    ExpirySimulationTest.scenario(seed),
+                    variant.apply(ExpirySimulationTest.scenario(seed)),
                     (_, _, _) -> {},
                     script -> {
                         clusters.add(script.cluster());

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -18,6 +19,10 @@ class MapSimulationTest {
     private static final int LONG_SEEDS = 40;
 
     private static void run(Seeds seeds) {
+        run(seeds, UnaryOperator.identity());
+    }
+
+    static void run(Seeds seeds, UnaryOperator<Scenario> variant) {
         List<String> violations = new ArrayList<>();
         Set<Event> observedEvents = EnumSet.noneOf(Event.class);
         Set<CoverageEvent> coverageEvents = EnumSet.noneOf(CoverageEvent.class);
@@ -26,7 +31,7 @@ class MapSimulationTest {
             List<MapWorkload> workloads = new ArrayList<>();
             List<SimulatedCluster> clusters = new ArrayList<>();
             Simulation.runUntilHealing(
-                    ExpirySimulationTest.scenario(seed),
+                    variant.apply(ExpirySimulationTest.scenario(seed)),
                     (_, _, _) -> {},
                     script -> {
                         clusters.add(script.cluster());

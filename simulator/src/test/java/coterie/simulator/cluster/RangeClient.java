@@ -142,7 +142,10 @@ final class RangeClient {
             Key key, RequestedQuorum quorum, ClientRequest request) {
         KeyGuarantees.RequiredWrites requiredWrites =
                 cluster.guarantees(key)
-                        .requiredWrites(quorum.resolvedN(), quorum.guaranteedPrimaries());
+                        .requiredWrites(
+                                quorum.resolvedN(),
+                                quorum.guaranteedPrimaries(),
+                                KeyGuarantees.GLOBAL);
         ResponseChecker.PendingRead pendingRead =
                 new ResponseChecker(cluster)
                 .new PendingRead(

@@ -46,7 +46,8 @@ public sealed interface Command {
             return new Member(
                     current.id(),
                     zone == null ? current.zone() : zone,
-                    weight == null ? current.weight() : weight);
+                    weight == null ? current.weight() : weight,
+                    current.region());
         }
     }
 

@@ -104,7 +104,7 @@ final class MembershipCodec {
         return in.u8() != 0;
     }
 
-    /** Encodes each owner as an index into the member list. */
+    /** Encodes the owners of one region after another, each as an index into the member list. */
     private static void put(Output out, Ring ring) {
         put(out, ring.epoch());
         out.varint(ring.members().size());
@@ -113,9 +113,11 @@ final class MembershipCodec {
             memberIndexes.put(member.id(), memberIndexes.size());
             put(out, member);
         }
-        out.varint(ring.owners().size());
-        for (NodeId owner : ring.owners()) {
-            out.varint(memberIndexes.getOrDefault(owner, -1));
+        for (List<NodeId> owners : ring.ownersByRegion()) {
+            out.varint(owners.size());
+            for (NodeId owner : owners) {
+                out.varint(memberIndexes.getOrDefault(owner, -1));
+            }
         }
     }
 
@@ -125,6 +127,21 @@ final class MembershipCodec {
         for (int remaining = in.count(3); remaining > 0; remaining--) {
             members.add(readMember(in));
         }
+        long regionCount =
+                members.stream()
+                        .filter(Member::canOwnPartitions)
+                        .map(Member::region)
+                        .distinct()
+                        .count();
+        List<List<NodeId>> ownersByRegion = new ArrayList<>();
+        while (ownersByRegion.size() < regionCount) {
+            ownersByRegion.add(readOwners(in, members));
+        }
+        return Ring.ofRegions(epoch, members, ownersByRegion);
+    }
+
+    private static List<NodeId> readOwners(Input in, List<Member> members)
+            throws MalformedException {
         int partitions = in.count(1);
         if (partitions > Partitioner.MAX_PARTITIONS) {
             throw new MalformedException("too many partitions: " + partitions);
@@ -142,17 +159,28 @@ final class MembershipCodec {
             }
             owners.add(members.get((int) memberIndex).id());
         }
-        return Ring.of(epoch, members, owners);
+        return owners;
     }
 
+    /**
+     * An empty text, which is no valid id, announces a region. Members of the home region are thus
+     * encoded as before version 0.4.
+     */
     private static void put(Output out, Member member) {
+        if (!member.isInHomeRegion()) {
+            out.text("");
+            out.text(member.region());
+        }
         out.text(member.id().value());
         out.text(member.zone());
         out.varint(member.weight());
     }
 
     private static Member readMember(Input in) throws MalformedException {
-        return new Member(new NodeId(in.text()), in.text(), (int) in.varint());
+        String id = in.text();
+        String region = id.isEmpty() ? in.text() : Member.HOME_REGION;
+        return new Member(
+                new NodeId(id.isEmpty() ? in.text() : id), in.text(), (int) in.varint(), region);
     }
 
     static void put(Output out, RingChange change) {

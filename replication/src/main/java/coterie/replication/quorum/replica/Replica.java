@@ -251,7 +251,7 @@ public final class Replica {
         BucketProperties bucket = shard.rings().bucketProperties(request.bucket());
         Quorum readQuorum =
                 QuorumSpec.ofListing(bucket, bucket.r())
-                        .resolve(shard.rings().readRing().nonStandbyCount());
+                        .resolve(shard.placement().listSize(bucket.kind()));
         Listing listing =
                 new Listing(
                         request.partition(),

@@ -18,6 +18,7 @@ import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.StoredRecord;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -74,6 +75,7 @@ final class PartitionFetch {
                         .toList();
         this.uncomparedReplicas = new TreeSet<>(oldReplicas);
         this.onProgress = onProgress;
+        this.isCopied = !incoming.gainsRecords();
     }
 
     PartitionId partition() {
@@ -124,14 +126,16 @@ final class PartitionFetch {
     }
 
     /**
-     * Returns the responsive old replicas, starting with those that hold all the required records.
+     * Returns the responsive old replicas, starting with those of this region, and among them with
+     * those that hold all the required records.
      */
     private List<NodeId> sources() {
         List<NodeId> order = new ArrayList<>(shard.rankByLatency(oldReplicas));
         order.removeIf(node -> !shard.isResponsive(node));
         List<NodeId> completeSources = oldPlacement.nodes(incoming.position() + 1);
-        order.sort((first, second) ->
-                Boolean.compare(completeSources.contains(second), completeSources.contains(first)));
+        order.sort(
+                Comparator.comparing((NodeId node) -> !shard.placement().isInOwnRegion(node))
+                        .thenComparing(node -> !completeSources.contains(node)));
         return order;
     }
 

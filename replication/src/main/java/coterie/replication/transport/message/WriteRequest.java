@@ -251,6 +251,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         private static final int WITH_TIMESTAMP = 4;
         private static final int SESSION = 8;
         private static final int TRACED = 16;
+        private static final int LOCAL = 32;
 
         /** Creates an untraced write of a value, without a timestamp from the client. */
         public ForwardWrite(
@@ -291,6 +292,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                             | (quorum.isSloppy() ? SLOPPY : 0)
                             | (latestMillis != null ? WITH_TIMESTAMP : 0)
                             | (quorum.kind() == Quorum.Kind.SESSION ? SESSION : 0)
+                            | (quorum.kind() == Quorum.Kind.LOCAL ? LOCAL : 0)
                             | (isTraced ? TRACED : 0));
             out.u8(quorum.n());
             MessageFields.putQuorumSize(out, quorum.count());
@@ -315,7 +317,9 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             int timeoutMillis = MessageFields.readNonNegativeInt(in);
             CausalContext context =
                     (flags & WITH_CONTEXT) != 0 ? VersionCodec.decodeContext(in) : null;
-            Quorum.Kind kind = (flags & SLOPPY) != 0 ? Quorum.Kind.SLOPPY : Quorum.Kind.STRICT;
+            Quorum.Kind primariesOnly =
+                    (flags & LOCAL) != 0 ? Quorum.Kind.LOCAL : Quorum.Kind.STRICT;
+            Quorum.Kind kind = (flags & SLOPPY) != 0 ? Quorum.Kind.SLOPPY : primariesOnly;
             KeyWrite action = KeyWriteCodec.decode(in);
             Long latestMillis = (flags & WITH_TIMESTAMP) != 0 ? in.u64() : null;
             QuorumSpec quorum =
