@@ -4,6 +4,7 @@ import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.RingController;
 import coterie.replication.shard.PeerListener;
 import coterie.replication.strong.rollback.RollbackGuard;
+import coterie.replication.transport.message.ClockMessage;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Gossip;
 import coterie.replication.transport.message.LeaseGrant;
@@ -52,6 +53,9 @@ record PeerMessageRouter(
             case LeaseGrant grant ->
                     shards.postToComponent(
                             ringController, component -> component.onMessage(from, grant));
+            case ClockMessage clock ->
+                    shards.postToComponent(
+                            ringController, component -> component.onMessage(from, clock));
             case WitnessRequest request ->
                     shards.postToComponent(
                             rollbackGuard, component -> component.onMessage(from, request));

@@ -8,6 +8,7 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.RingSettings;
+import coterie.replication.transport.message.ClockMessage;
 import coterie.replication.transport.message.LeaseGrant;
 import coterie.replication.transport.message.RingReport;
 import coterie.replication.transport.message.TransferStatus;
@@ -58,6 +59,7 @@ public final class RingController {
     private final LeaseGrantor grantor;
     private final RingChangeDriver driver;
     private final ReportedClock reportedClock;
+    private final RegionClock regionClock;
     private final long idleTickNanos;
     private final Ticker ticker;
     private final Map<NodeId, Long> unreachableSince = new TreeMap<>();
@@ -91,6 +93,7 @@ public final class RingController {
         this.grantor = new LeaseGrantor(leaseTerm, nowNanos, pendingReplicas);
         this.driver = new RingChangeDriver(pendingReplicas);
         this.reportedClock = new ReportedClock(environment, port.clock());
+        this.regionClock = new RegionClock(self, environment, port.clock());
         this.idleTickNanos =
                 Math.clamp(leaseTerm.nanos() / IDLE_TICKS_PER_TERM, TICK_NANOS, 5 * TICK_NANOS);
         this.ticker = new Ticker(environment, TICK_NANOS, idleTickNanos, this::isIdle, this::tick);
@@ -169,6 +172,10 @@ public final class RingController {
     private void tick() {
         updateReachability();
         reportIfDue();
+        ClusterMetadata state = metadataLog.state();
+        if (state != null) {
+            regionClock.tick(state.membership(), leaseTerm.nanos());
+        }
     }
 
     private boolean isIdle() {
@@ -267,6 +274,13 @@ public final class RingController {
             }
             port.allowFetching(grant.epochReachedByAll());
             reportIfDue();
+        }
+    }
+
+    public void onMessage(NodeId from, ClockMessage message) {
+        switch (message) {
+            case ClockMessage.ReadClock request -> regionClock.onMessage(from, request);
+            case ClockMessage.ClockReading reply -> regionClock.onMessage(from, reply);
         }
     }
 

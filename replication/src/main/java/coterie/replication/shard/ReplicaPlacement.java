@@ -76,9 +76,13 @@ public final class ReplicaPlacement {
         };
     }
 
-    public boolean isInOwnRegion(NodeId node) {
-        Member member = rings.metadata().membership().member(node);
-        return member != null && member.region().equals(region);
+    /** False in a cluster whose replicas are all in one region. */
+    public boolean isInOtherRegion(NodeId node) {
+        Member member =
+                rings.topology().hasSeveralRegions()
+                        ? rings.metadata().membership().member(node)
+                        : null;
+        return member != null && !member.region().equals(region);
     }
 
     /** Returns the replicas in the ring that serves reads. */

@@ -66,7 +66,7 @@ public final class ShardContext {
                 new JumpDetectingClock(
                         dependencies.environment()::nanos, dependencies.environment()::wallMillis);
         this.recordMemory = node.recordMemory(shardIndex);
-        this.positionReporter = new StoragePositionReporter(node, dependencies);
+        this.positionReporter = new StoragePositionReporter(node, dependencies, placement);
         this.requestLimiter =
                 new RequestLimiter(dependencies, settings, budget, recordMemory, positionReporter);
     }

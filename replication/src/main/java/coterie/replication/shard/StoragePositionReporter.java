@@ -16,24 +16,21 @@ final class StoragePositionReporter {
     private final NodePort node;
     private final ShardDependencies dependencies;
     private final Map<NodeId, Long> lastReportedByMember = new TreeMap<>();
-    private long lastReported;
+    private final ReplicaPlacement placement;
+    private long lastReportedInOwnRegion;
 
-    StoragePositionReporter(NodePort node, ShardDependencies dependencies) {
+    StoragePositionReporter(
+            NodePort node, ShardDependencies dependencies, ReplicaPlacement placement) {
         this.node = node;
         this.dependencies = dependencies;
+        this.placement = placement;
     }
 
     /** Sends a report if one is due. The reply that follows shares a packet with it. */
     void beforeReplyTo(NodeId member) {
-        long position = dependencies.engine().lastCommitNumber();
-        if (position > lastReportedByMember.getOrDefault(member, 0L)) {
-            RollbackWitnesses witnesses = node.rollbackWitnesses();
-            if (witnesses != null
-                    && Collections.binarySearch(witnesses.connectedWitnesses(), member) >= 0) {
-                lastReportedByMember.put(member, position);
-                lastReported = position;
-                dependencies.environment().send(member, witnesses.positionReport());
-            }
+        reportTo(member);
+        if (placement.isInOtherRegion(member)) {
+            reportInOwnRegion();
         }
     }
 
@@ -42,14 +39,43 @@ final class StoragePositionReporter {
      * quorum without a reply to a peer.
      */
     void beforeResponseToClient() {
-        if (dependencies.engine().lastCommitNumber() > lastReported) {
+        reportInOwnRegion();
+    }
+
+    private void reportTo(NodeId member) {
+        long position = dependencies.engine().lastCommitNumber();
+        if (position > lastReportedByMember.getOrDefault(member, 0L)) {
+            RollbackWitnesses witnesses = node.rollbackWitnesses();
+            if (witnesses != null
+                    && Collections.binarySearch(witnesses.connectedWitnesses(), member) >= 0) {
+                lastReportedByMember.put(member, position);
+                if (!placement.isInOtherRegion(member)) {
+                    lastReportedInOwnRegion = position;
+                }
+                dependencies.environment().send(member, witnesses.positionReport());
+            }
+        }
+    }
+
+    /**
+     * A node that restarts in an isolated region can ask only that region. Another region is
+     * informed if no member of its own is reachable.
+     */
+    private void reportInOwnRegion() {
+        if (dependencies.engine().lastCommitNumber() > lastReportedInOwnRegion) {
             RollbackWitnesses witnesses = node.rollbackWitnesses();
             List<NodeId> members = witnesses == null ? List.of() : witnesses.connectedWitnesses();
+            NodeId distant = null;
             for (int i = 0; i < members.size(); i++) {
-                if (node.isReachable(members.get(i))) {
-                    beforeReplyTo(members.get(i));
+                NodeId member = members.get(i);
+                if (node.isReachable(member) && !placement.isInOtherRegion(member)) {
+                    reportTo(member);
                     return;
                 }
+                distant = distant == null && node.isReachable(member) ? member : distant;
+            }
+            if (distant != null) {
+                reportTo(distant);
             }
         }
     }

@@ -55,6 +55,39 @@ class VoterSelectorTest {
         return Membership.initial(Ring.initial(members, 16));
     }
 
+    /** Members n1, n2, … in these regions, which are ordered by name after the home region. */
+    private static Membership membersInRegions(String... regions) {
+        List<Member> members = new ArrayList<>();
+        for (String region : regions) {
+            members.add(new Member(node(members.size() + 1), Member.DEFAULT_ZONE, 1, region));
+        }
+        return Membership.initial(Ring.initial(members, 16));
+    }
+
+    @Test
+    void seatsReturnOneAtATimeUntilTheOlderOfTwoRegionsHasAMajority() {
+        Membership membership =
+                membersInRegions("east", "east", "east", "east", "home", "home", "home", "home");
+
+        assertThat(selectVoters(membership, voters(1, 2, 3, 4, 5)))
+                .containsExactly(node(2), node(3), node(4), node(5), node(6));
+        assertThat(selectVoters(membership, voters(2, 3, 4, 5, 6)))
+                .containsExactly(node(3), node(4), node(5), node(6), node(7));
+        assertThat(selectVoters(membership, voters(3, 4, 5, 6, 7))).isNull();
+        assertThat(selectVoters(membership, voters(4, 5, 6, 7, 8)))
+                .containsExactly(node(1), node(4), node(6), node(7), node(8));
+    }
+
+    @Test
+    void noneOfThreeRegionsKeepsAMajorityOfTheVoters() {
+        Membership membership =
+                membersInRegions("home", "home", "home", "east", "east", "west", "west");
+
+        assertThat(selectVoters(membership, voters(1, 2, 3, 4, 5)))
+                .containsExactly(node(2), node(3), node(4), node(5), node(6));
+        assertThat(selectVoters(membership, voters(2, 3, 4, 5, 6))).isNull();
+    }
+
     private static Voters voters(int... numbers) {
         Voters voters = Voters.EMPTY;
         for (int number : numbers) {

@@ -4,6 +4,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.testkit.Network;
+import coterie.replication.transport.message.ClockMessage;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Gossip;
 import coterie.replication.transport.message.LeaseGrant;
@@ -230,6 +231,7 @@ final class FaultInjector {
                     ConsensusMessage _,
                     RingReport _,
                     LeaseGrant _,
+                    ClockMessage _,
                     PositionReport _,
                     WitnessRequest _,
                     WitnessReply _ ->

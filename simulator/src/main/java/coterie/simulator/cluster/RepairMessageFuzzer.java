@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import coterie.replication.transport.message.ClockMessage;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Gossip;
 import coterie.replication.transport.message.LeaseGrant;
@@ -62,6 +63,7 @@ final class RepairMessageFuzzer {
                     ConsensusMessage _,
                     RingReport _,
                     LeaseGrant _,
+                    ClockMessage _,
                     PositionReport _,
                     WitnessRequest _,
                     WitnessReply _ ->

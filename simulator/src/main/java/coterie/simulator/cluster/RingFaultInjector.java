@@ -2,6 +2,7 @@ package coterie.simulator.cluster;
 
 import coterie.consensus.LogSlot;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.transport.message.ClockMessage;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Gossip;
 import coterie.replication.transport.message.LeaseGrant;
@@ -75,6 +76,7 @@ final class RingFaultInjector {
             }
             case RingReport _,
                     LeaseGrant _,
+                    ClockMessage _,
                     PositionReport _,
                     WitnessRequest _,
                     WitnessReply _,

@@ -5,6 +5,7 @@ import coterie.replication.api.KeyWrite;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.transport.message.ClockMessage;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.FeedPeerRequest;
 import coterie.replication.transport.message.Gossip;
@@ -120,6 +121,7 @@ final class TranscriptFormatter {
             case ConsensusMessage consensus -> consensus.message().getClass().getSimpleName();
             case RingReport report -> "RingReport of epoch " + report.epoch();
             case LeaseGrant grant -> "LeaseGrant" + (grant.isGranted() ? "" : ", denied");
+            case ClockMessage clock -> clock.getClass().getSimpleName();
             case PositionReport _ -> "PositionReport";
             case WitnessRequest _ -> "WitnessRequest";
             case WitnessReply _ -> "WitnessReply";

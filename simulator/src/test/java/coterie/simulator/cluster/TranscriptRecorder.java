@@ -1,6 +1,7 @@
 package coterie.simulator.cluster;
 
 import coterie.replication.shard.Event;
+import coterie.replication.transport.message.ClockMessage;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Gossip;
 import coterie.replication.transport.message.LeaseGrant;
@@ -128,6 +129,7 @@ final class TranscriptRecorder implements NodeObserver {
                     ConsensusMessage _,
                     RingReport _,
                     LeaseGrant _,
+                    ClockMessage _,
                     PositionReport _,
                     WitnessRequest _,
                     WitnessReply _ ->

@@ -134,7 +134,7 @@ final class PartitionFetch {
         order.removeIf(node -> !shard.isResponsive(node));
         List<NodeId> completeSources = oldPlacement.nodes(incoming.position() + 1);
         order.sort(
-                Comparator.comparing((NodeId node) -> !shard.placement().isInOwnRegion(node))
+                Comparator.comparing(shard.placement()::isInOtherRegion)
                         .thenComparing(node -> !completeSources.contains(node)));
         return order;
     }

@@ -183,6 +183,8 @@ public final class MessageCodec {
             case LeaseGrant.KIND -> LeaseGrant.decode(epoch, in);
             case WitnessRequest.KIND -> WitnessRequest.decode(epoch, in);
             case PositionReport.KIND -> PositionReport.decode(epoch, in);
+            case ClockMessage.ReadClock.KIND -> ClockMessage.ReadClock.decode(epoch, in);
+            case ClockMessage.ClockReading.KIND -> ClockMessage.ClockReading.decode(epoch, in);
             case WitnessReply.KIND -> WitnessReply.decode(epoch, in);
             default -> decodeFeedBody(kind, id, epoch, in);
         };

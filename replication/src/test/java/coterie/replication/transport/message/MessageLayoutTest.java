@@ -155,6 +155,16 @@ class MessageLayoutTest {
                         EPOCH,
                         KEY,
                         null,
+                        Tombstone.TOMBSTONE,
+                        new QuorumSpec(3, ReplicaCount.Symbolic.QUORUM, Quorum.Kind.LOCAL),
+                        2_000),
+                "03" + HEADER + KEY_BYTES + "20" + "03" + "81" + "000007d0" + "00");
+        assertLayout(
+                new WriteRequest.ForwardWrite(
+                        ID,
+                        EPOCH,
+                        KEY,
+                        null,
                         new Content("t", new byte[] {9}),
                         new QuorumSpec(3, new ReplicaCount.Exactly(2), Quorum.Kind.STRICT),
                         2_000),
@@ -384,6 +394,18 @@ class MessageLayoutTest {
         assertThat(decoded("a4" + header + checkpoint))
                 .isEqualTo(
                         new WitnessReply(EPOCH, 0xAB, 7, WitnessReply.POSITION_NOT_SUPPORTED, 0));
+    }
+
+    @Test
+    void encodesClockMessages() {
+        String header = "0000000000000000" + "0000000000000005" + "00000000000000ab";
+        assertLayout(new ClockMessage.ReadClock(EPOCH, 0xAB), "a6" + header);
+        assertLayout(
+                new ClockMessage.ClockReading(EPOCH, 0xAB, 7, Value.NO_TIME, Value.NO_TIME),
+                "a7" + header + "0000000000000007");
+        assertLayout(
+                new ClockMessage.ClockReading(EPOCH, 0xAB, 7, 8, 9),
+                "a7" + header + "0000000000000007" + "0000000000000008" + "0000000000000009");
     }
 
     private static Message decoded(String hex) throws MalformedException {

@@ -1,0 +1,115 @@
+package coterie.replication.membership;
+
+import coterie.replication.shard.ClusterClock;
+import coterie.replication.shard.ClusterClock.Reading;
+import coterie.replication.shard.Environment;
+import coterie.replication.transport.message.ClockMessage.ClockReading;
+import coterie.replication.transport.message.ClockMessage.ReadClock;
+import coterie.ring.Member;
+import coterie.ring.MemberState;
+import coterie.ring.Membership;
+import coterie.ring.NodeId;
+import coterie.storage.version.Value;
+import java.util.Objects;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Obtains cluster time for a node that starts during a network partition between regions. The
+ * leader may then be unreachable, or lack a majority of the clocks, for days.
+ *
+ * <p>The node asks the members of its region, and adopts the latest cluster time that they report.
+ * If none has one for a whole lease, they have all restarted, and a majority of their wall clocks
+ * decides. The leader's next grant replaces either.
+ */
+final class RegionClock {
+
+    /** A reply counts only in the round of its request, so it is at most this old. */
+    static final long ROUND_NANOS = 1_000_000_000L;
+
+    private final NodeId self;
+    private final Environment environment;
+    private final ClusterClock clock;
+    private final ClockSurvey wallClocks = new ClockSurvey();
+    private final long createdAtNanos;
+    private @Nullable Round round;
+    private @Nullable ReportedTime latest;
+
+    private record Round(long number, long startNanos) {}
+
+    private record ReportedTime(Reading steady, Reading majority) {}
+
+    RegionClock(NodeId self, Environment environment, ClusterClock clock) {
+        this.self = self;
+        this.environment = environment;
+        this.clock = clock;
+        this.createdAtNanos = environment.nanos();
+    }
+
+    /** Ends the current round and starts the next, when that is due. */
+    void tick(Membership membership, long leaseNanos) {
+        long nowNanos = environment.nanos();
+        if (clock.steadyTime() != null
+                || (round != null && nowNanos - round.startNanos() < ROUND_NANOS)
+                || !membership.topology().hasSeveralRegions()) {
+            return;
+        }
+        SortedMap<NodeId, MemberState> region = membersOfOwnRegion(membership);
+        if (latest != null) {
+            clock.onTimeGranted(
+                    latest.steady().millisAt(nowNanos), latest.majority().millisAt(nowNanos));
+        } else if (nowNanos - createdAtNanos >= leaseNanos) {
+            long millis = wallClocks.clusterMillis(region, 2 * ROUND_NANOS, nowNanos);
+            clock.onTimeGranted(millis, millis);
+        }
+        if (clock.steadyTime() == null) {
+            ReadClock request = new ReadClock(membership.epoch(), environment.random().nextLong());
+            round = new Round(request.number(), nowNanos);
+            region.keySet().forEach(member -> environment.send(member, request));
+        }
+    }
+
+    private SortedMap<NodeId, MemberState> membersOfOwnRegion(Membership membership) {
+        Member own = membership.member(self);
+        SortedMap<NodeId, MemberState> members = membership.states();
+        members.keySet()
+                .removeIf(member ->
+                        own == null
+                                || !Objects.requireNonNull(membership.member(member))
+                                        .region()
+                                        .equals(own.region()));
+        return members;
+    }
+
+    void onMessage(NodeId from, ReadClock request) {
+        Reading steady = clock.steadyTime();
+        long steadyMillis = steady == null ? Value.NO_TIME : steady.millisAt(environment.nanos());
+        environment.send(
+                from,
+                new ClockReading(
+                        request.epoch(),
+                        request.number(),
+                        environment.wallMillis(),
+                        steadyMillis,
+                        steady == null ? Value.NO_TIME : steadyMillis + clock.stepMillis()));
+    }
+
+    void onMessage(NodeId from, ClockReading reply) {
+        long nowNanos = environment.nanos();
+        if (round == null
+                || reply.number() != round.number()
+                || nowNanos - round.startNanos() > ROUND_NANOS) {
+            return;
+        }
+        wallClocks.recordClock(from, reply.wallMillis(), nowNanos);
+        boolean hasTime =
+                reply.steadyMillis() != Value.NO_TIME && reply.majorityMillis() != Value.NO_TIME;
+        if (hasTime
+                && (latest == null || reply.steadyMillis() > latest.steady().millisAt(nowNanos))) {
+            latest =
+                    new ReportedTime(
+                            new Reading(reply.steadyMillis(), nowNanos),
+                            new Reading(reply.majorityMillis(), nowNanos));
+        }
+    }
+}
