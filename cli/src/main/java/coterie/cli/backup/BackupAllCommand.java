@@ -203,9 +203,10 @@ public final class BackupAllCommand implements Subcommand {
     }
 
     private static String describe(BackupManifest manifest) {
-        return "%s keys and items at %s, %s"
+        long count = manifest.files().stream().mapToLong(BackupManifest.StoredFile::lines).sum();
+        return "%s at %s, %s"
                 .formatted(
-                        manifest.files().stream().mapToLong(BackupManifest.StoredFile::lines).sum(),
+                        count == 1 ? "1 key or item" : count + " keys and items",
                         manifest.takenAt(),
                         PlanText.formatBytes(
                                 manifest.files().stream()

@@ -30,6 +30,10 @@ record TableExport(DynamoClient client, String table, Backoff backoff) {
                 items++;
             }
             if (!page.hasNonNull("LastEvaluatedKey")) {
+                if (items == 0) {
+                    // An import rejects an empty file, which is more often a failed export.
+                    output.accept("{\"Items\":[]}");
+                }
                 return items;
             }
             request.set("ExclusiveStartKey", page.get("LastEvaluatedKey"));

@@ -78,10 +78,11 @@ class TableExportTest {
     }
 
     @Test
-    void anEmptyTableHasNoLinesAndAMissingOneFails() {
+    void anEmptyTableSurvivesARoundTripAndAMissingOneFails() throws IOException {
         TestTables.create(cluster.api(0), "empty", 0);
 
-        assertThat(cluster.run(0, "export", "--table", "empty").assertSuccess()).isEmpty();
+        String lines = cluster.run(0, "export", "--table", "empty").assertSuccess();
+        assertThat(importAndExport("still-empty", lines)).isEqualTo("{\"Items\":[]}\n");
         assertThat(cluster.run(0, "export", "empty").err()).contains("export it with --table");
         CliResult missing = cluster.run(0, "export", "--table", "absent");
         assertThat(missing.err()).contains("ResourceNotFound", "absent");
