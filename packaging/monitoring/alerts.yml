@@ -14,6 +14,12 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} cannot reach a member. 'coterie status' names it: restart it, or replace it."
+      - alert: CoterieRegionUnreachable
+        expr: coterie_region_reachable_members == 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} reaches no member of the region {{ $labels.region }}. Restore the network, or see docs/regions.md."
       - alert: CoterieChangeStuck
         expr: coterie_change_waits_for > 0
         for: 5m

@@ -65,6 +65,13 @@ public final class Canary {
     private final StrongBucket<ChainChecker.Link> strongBucket;
     private final List<ChainChecker> strictChains = newChains("strict", WORKERS);
     private final List<ChainChecker> strongChains;
+    private final List<String> regions = new ArrayList<>();
+
+    /** For each region, one chain for each worker, which is used only through that region. */
+    private final List<LocalChain> localChains = new ArrayList<>();
+
+    private record LocalChain(ChainChecker chain, Bucket<ChainChecker.Link> bucket) {}
+
     private final Map<String, Set<Long>> acknowledgedByKey = new ConcurrentSkipListMap<>();
     private final AtomicLong nextNumber = new AtomicLong();
     private final VerificationResults results;
@@ -90,14 +97,7 @@ public final class Canary {
         this.client = client;
         this.bucket = bucket;
         this.setBucket = numberSetBucket(client);
-        this.strictBucket =
-                client.with("Coterie-Quorum", "strict")
-                        .with("Coterie-R", "quorum")
-                        .with("Coterie-W", "quorum")
-                        .bucket(
-                                bucket,
-                                Codec.json(ChainChecker.Link.class),
-                                ChainChecker.Link::newerOf);
+        this.strictBucket = majorityBucket(client, "strict");
         this.strongBucket = client.strongBucket(bucket, Codec.json(ChainChecker.Link.class));
         this.strongChains = newChains("strong", withStrong ? STRONG_KEYS : 0);
         Set<Guarantee> guarantees = EnumSet.allOf(Guarantee.class);
@@ -124,6 +124,32 @@ public final class Canary {
             guarantees.remove(Guarantee.FEED_COMPLETE);
         }
         this.results = new VerificationResults(guarantees);
+    }
+
+    /**
+     * Also checks that the region's replicas converge, and that its local quorums overlap. Call it
+     * before the load.
+     *
+     * @param regionClient reaches only the region's members; null if there is no such client
+     */
+    public void addRegion(String region, @Nullable Coterie regionClient) {
+        regions.add(region);
+        if (regionClient == null) {
+            results.recordSkippedCheck(
+                    Guarantee.NO_STALE_READS,
+                    "no member of the region " + region + " is reachable at its address");
+            return;
+        }
+        Bucket<ChainChecker.Link> localBucket = majorityBucket(regionClient, "local");
+        newChains("local-" + region, WORKERS)
+                .forEach(chain -> localChains.add(new LocalChain(chain, localBucket)));
+    }
+
+    private Bucket<ChainChecker.Link> majorityBucket(Coterie client, String quorum) {
+        return client.with("Coterie-Quorum", quorum)
+                .with("Coterie-R", "quorum")
+                .with("Coterie-W", "quorum")
+                .bucket(bucket, Codec.json(ChainChecker.Link.class), ChainChecker.Link::newerOf);
     }
 
     private Bucket<Set<Long>> numberSetBucket(Coterie client) {
@@ -180,9 +206,15 @@ public final class Canary {
             mapChecker.step();
             return;
         }
+        if (!localChains.isEmpty() && random.nextInt(3) == 0) {
+            int firstOfRegion = random.nextInt(localChains.size() / WORKERS) * WORKERS;
+            LocalChain own = localChains.get(firstOfRegion + strictChains.indexOf(ownChain));
+            write(own.chain(), own.bucket());
+            return;
+        }
         switch (random.nextInt(strongChains.isEmpty() ? 3 : 5)) {
             case 0 -> addNumber();
-            case 1 -> writeStrict(ownChain);
+            case 1 -> write(ownChain, strictBucket);
             case 2 -> readStrict(strictChains.get(random.nextInt(WORKERS)));
             case 3 -> compareAndSet(strongChains.get(random.nextInt(STRONG_KEYS)));
             default -> readStrong(strongChains.get(random.nextInt(STRONG_KEYS)));
@@ -218,11 +250,11 @@ public final class Canary {
         return read;
     }
 
-    private void writeStrict(ChainChecker chain) {
-        Versioned<ChainChecker.Link> read = readStrict(chain);
+    private void write(ChainChecker chain, Bucket<ChainChecker.Link> links) {
+        Versioned<ChainChecker.Link> read = read(Guarantee.NO_STALE_READS, chain, links::get);
         long knownPosition = chain.knownPosition();
         ChainChecker.Link link = chain.beginNextWrite();
-        strictBucket.put(read, link).join();
+        links.put(read, link).join();
         results.recordCheck(
                 Guarantee.NO_STALE_READS, chain.checkAcknowledgedWrite(knownPosition, link));
     }
@@ -256,6 +288,7 @@ public final class Canary {
                 Stream.of(
                                 acknowledgedByKey.keySet().stream(),
                                 strictChains.stream().map(ChainChecker::key),
+                                localChains.stream().map(local -> local.chain().key()),
                                 Stream.ofNullable(mapChecker)
                                         .flatMap(checker -> checker.keys().stream()))
                         .flatMap(Function.identity())
@@ -308,6 +341,8 @@ public final class Canary {
             results.recordSkippedCheck(Guarantee.DURABLE, NO_WRITE_REASON);
         }
         skipCheckIfNoWrites(Guarantee.NO_STALE_READS, strictChains);
+        skipCheckIfNoWrites(
+                Guarantee.NO_STALE_READS, localChains.stream().map(LocalChain::chain).toList());
         skipCheckIfNoWrites(Guarantee.LINEARIZABLE, strongChains);
         if (results.hasPassed()) {
             deleteKeys(keys);
@@ -363,21 +398,20 @@ public final class Canary {
         return "/v1/kv/" + bucket + "/" + key;
     }
 
+    private List<JsonNode> primariesInAllRegions(String key) {
+        String target = "/v1/cluster/preference-list?bucket=" + bucket + "&key=" + key;
+        return (regions.isEmpty()
+                        ? Stream.of(target)
+                        : regions.stream().map(region -> target + "&region=" + region))
+                .map(list -> client.send(Request.of("GET", list)).join().successful().json())
+                .flatMap(list -> list.path("primaries").valueStream())
+                .toList();
+    }
+
     /** Describes the versions on each primary, or returns null if all primaries agree. */
     private @Nullable String replicaDifference(String key) {
         Map<String, List<String>> versionsByReplica = new TreeMap<>();
-        JsonNode preferenceList =
-                client.send(
-                                Request.of(
-                                        "GET",
-                                        "/v1/cluster/preference-list?bucket="
-                                                + bucket
-                                                + "&key="
-                                                + key))
-                        .join()
-                        .successful()
-                        .json();
-        for (JsonNode replica : preferenceList.path("primaries")) {
+        for (JsonNode replica : primariesInAllRegions(key)) {
             Response response =
                     client.send(
                                     Request.of("GET", path(key) + "?replica=" + replica.asText())

@@ -120,6 +120,11 @@ class DocumentationExamplesTest {
     }
 
     @Test
+    void regionExamplesRunAsDocumented() throws Exception {
+        runExamples("docs/regions.md");
+    }
+
+    @Test
     void strongKeyAndLockExamplesRunAsDocumented() throws Exception {
         runExamples("docs/strong-keys.md");
     }
@@ -177,9 +182,9 @@ class DocumentationExamplesTest {
         Files.copy(ArchivedClasses.ARCHIVE, dir.resolve("node.jsa"));
         Files.createDirectory(dir.resolve("samples"));
         Files.copy(ROOT.resolve(CITIES), dir.resolve(CITIES));
-        List<Integer> ports = NodeUnderTest.freePorts(6);
+        List<Integer> ports = NodeUnderTest.freePorts(7);
         substitutions.put("/tmp/", dir + "/");
-        for (int node = 1; node <= 5; node++) {
+        for (int node = 1; node <= 6; node++) {
             substitutions.put("127.0.0.1:810" + node, "127.0.0.1:" + ports.get(node - 1));
         }
         substitutions.put("127.0.0.1:9104", "127.0.0.1:" + ports.getLast());

@@ -60,6 +60,14 @@ public final class Options {
         return with("Coterie-Quorum", "strict");
     }
 
+    /**
+     * Counts only a key's primaries in the region of the node that receives the request. Such a
+     * request never waits for another region. In a cluster with one region it is {@link #strict}.
+     */
+    public Options local() {
+        return with("Coterie-Quorum", "local");
+    }
+
     /** Counts fallback nodes too. */
     public Options sloppy() {
         return with("Coterie-Quorum", "sloppy");

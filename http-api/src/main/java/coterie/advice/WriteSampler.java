@@ -1,5 +1,6 @@
 package coterie.advice;
 
+import coterie.replication.api.BucketProperties;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.KeyWrite;
@@ -14,7 +15,7 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.ClusterView;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.ring.Ring;
+import coterie.ring.PreferenceList;
 import coterie.storage.version.Content;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -133,15 +134,13 @@ public final class WriteSampler implements KeyValueStore {
                 || content.bytes().length > MAX_VALUE_BYTES) {
             return List.of();
         }
-        Ring ring = cluster.ring();
-        Key key = request.key();
-        int n = request.n() == null ? cluster.metadata().bucket(key.bucket()).n() : request.n();
-        List<NodeId> replicas =
-                new ArrayList<>(
-                        ring.preferenceList(
-                                        ring.partitioner().of(key),
-                                        Math.min(n, ring.nonStandbyCount()))
-                                .primaries());
+        BucketProperties bucket = cluster.metadata().bucket(request.key().bucket());
+        PreferenceList list =
+                cluster.preferenceList(
+                        cluster.ring().partitioner().of(request.key()),
+                        request.n() == null ? bucket.n() : request.n(),
+                        request.kind() == null ? bucket.kind() : request.kind());
+        List<NodeId> replicas = new ArrayList<>(list.primaries());
         if (!replicas.remove(cluster.self())) {
             return List.of();
         }

@@ -31,7 +31,11 @@ import org.jspecify.annotations.Nullable;
  * @param reasons the most severe first
  */
 public record SafetyAssessment(
-        Verdict verdict, List<Reason> reasons, List<Node> nodes, List<Partition> partitions) {
+        Verdict verdict,
+        List<Reason> reasons,
+        List<Node> nodes,
+        List<Partition> partitions,
+        List<RegionStatus> regions) {
 
     /** The safety levels, from best to worst. */
     public enum Verdict {
@@ -62,7 +66,8 @@ public record SafetyAssessment(
             @Nullable AntiEntropyStatus antiEntropy) {}
 
     /**
-     * The replicas of a partition, for the largest N in use.
+     * The replicas of a partition in all regions, for the largest N in use. They are in the order
+     * of the global preference list.
      *
      * @param comparedAt when one replica last found all others equal to itself, or null
      */
@@ -75,10 +80,11 @@ public record SafetyAssessment(
 
         /** How many of the first n replicas are available and verified. */
         long healthyReplicas(int n) {
-            return replicas.stream()
-                    .limit(n)
-                    .filter(replica -> !missing.contains(replica) && !unverified.contains(replica))
-                    .count();
+            return replicas.stream().limit(n).filter(this::isHealthy).count();
+        }
+
+        boolean isHealthy(String replica) {
+            return !missing.contains(replica) && !unverified.contains(replica);
         }
     }
 
@@ -97,22 +103,25 @@ public record SafetyAssessment(
                         .map(MemberResponse::report)
                         .filter(Objects::nonNull)
                         .toList();
-        int maxReplicaCount = Math.min(replicaCounts.last(), ring.nonStandbyCount());
         List<Partition> partitions =
                 ring.partitioner().all().stream()
                         .map(element ->
                                 partition(
                                         element.value(),
-                                        ring.preferenceList(element, maxReplicaCount).primaries(),
+                                        ring.replicas(element).nodes(replicaCounts.last()),
                                         responses,
                                         reports))
                         .toList();
         List<Reason> reasons = new ArrayList<>();
+        RegionAssessment regions =
+                new RegionAssessment(ring, member -> isMissing(responses.get(member)));
+        reasons.addAll(regions.reasons(replicaCounts, partitions));
         replicaCounts.forEach(
                 n -> checkReplicaCount(n, ring.nonStandbyCount(), partitions, reasons));
         // Missing members are listed first, because they are the reason why other members hold
         // hints.
         responses.entrySet().stream()
+                .filter(member -> !regions.isInUnreachableRegion(member.getKey()))
                 .sorted(Comparator.comparing(member -> !isMissing(member.getValue())))
                 .forEach(member ->
                         checkMember(member.getKey(), member.getValue(), partitions, reasons));
@@ -123,7 +132,8 @@ public record SafetyAssessment(
                 responses.entrySet().stream()
                         .map(element -> node(element.getKey(), element.getValue()))
                         .toList(),
-                partitions);
+                partitions,
+                RegionAssessment.merge(reports));
     }
 
     private static Partition partition(

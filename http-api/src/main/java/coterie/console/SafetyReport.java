@@ -31,11 +31,18 @@ public record SafetyReport(
         AntiEntropyStatus antiEntropy,
         StrongStatus strong,
         List<String> awaitedMembers,
-        ClockStatus clock) {
+        ClockStatus clock,
+        List<RegionStatus> regions) {
 
     public static final MemberReports.Topic<SafetyReport> TOPIC =
             new MemberReports.Topic<>(
                     "safety",
                     SafetyReport.class,
-                    Map.of("awaitedMembers", List.of(), "clock", ClockStatus.HEALTHY));
+                    Map.of(
+                            "awaitedMembers",
+                            List.of(),
+                            "clock",
+                            ClockStatus.HEALTHY,
+                            "regions",
+                            List.of()));
 }

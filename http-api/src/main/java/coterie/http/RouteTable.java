@@ -215,7 +215,7 @@ final class RouteTable {
                         dependencies.addresses(),
                         progress);
         routes.at("/v1/cluster", onGetOrHead(STATUS, withoutQueryParameters(cluster::status)));
-        routes.at("/v1/cluster/ring", onGetOrHead(STATUS, withoutQueryParameters(cluster::ring)));
+        routes.at("/v1/cluster/ring", onGetOrHead(STATUS, cluster::ring));
         routes.at("/v1/cluster/preference-list", onGetOrHead(STATUS, cluster::preferenceList));
 
         MemberRoutes members =
@@ -246,7 +246,10 @@ final class RouteTable {
     private void registerNodeRoutes() {
         RepairRoutes repair =
                 new RepairRoutes(
-                        dependencies.cluster(), dependencies.repair(), dependencies.meters());
+                        dependencies.cluster(),
+                        dependencies.changes(),
+                        dependencies.repair(),
+                        dependencies.meters());
         repair.registerMetrics(dependencies.meters());
         routes.at(
                 "/v1/anti-entropy",

@@ -94,5 +94,7 @@ export function pathOf(bucket, key) {
 }
 
 /** @param {string} bucket @param {string} key @returns {Promise<import("./types.js").PreferenceList>} */
-export const fetchPreferenceList = (bucket, key, n = "") =>
-  fetchJson(`v1/cluster/preference-list?${queryString({ bucket, ...(n && { n }) })}&key=${encodeKey(key)}`);
+export const fetchPreferenceList = (bucket, key, n = "", region = "") =>
+  fetchJson(
+    `v1/cluster/preference-list?${queryString({ bucket, ...(n && { n }), ...(region && { region }) })}&key=${encodeKey(key)}`,
+  );

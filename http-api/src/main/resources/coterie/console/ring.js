@@ -3,7 +3,7 @@
 import { fetchJson, pathOf, fetchPreferenceList } from "./api.js";
 import { card, field, h, latestOnlyLoader, note, options, show, svg, table } from "./dom.js";
 import { progressCard } from "./progress.js";
-import { formatBytes, memberColour, formatCount, memberLabel, zoneColour } from "./words.js";
+import { formatBytes, memberColour, formatCount, formatDuration, memberLabel, zoneColour } from "./words.js";
 
 const SIZE = 400;
 const BAND_RADIUS = 191;
@@ -74,13 +74,31 @@ function partitionArcs(state, byZone, onSelectPartition) {
   });
 }
 
+/** @param {import("./types.js").Region[]} regions */
+function regionsCard(regions) {
+  const rows = regions.map((region) => [
+    region.name,
+    h("span", { class: region.reachable < region.members && "bad" }, `${region.reachable} of ${region.members}`),
+    region.voters,
+    formatDuration(region.oldestHintSeconds),
+    region.neverRepaired > 0 ? "not since startup" : formatDuration(region.oldestRepairSeconds),
+  ]);
+  return card(
+    "Regions",
+    table("Regions", ["Region", "Reachable members", "Voters", "Oldest hint", "Oldest repair"], rows),
+    note("Each region stores every ordinary key. The ring below shows the replicas that strict requests use."),
+  );
+}
+
 /** @param {State} state @param {boolean} byZone */
 function membersCard({ cluster, storage }, byZone) {
+  const hasRegions = new Set(cluster.members.map((member) => member.region)).size > 1;
   const usages = new Map(storage?.nodes.map((node) => [node.id, node.storage]));
   const rows = cluster.members.map((member) => {
     const usage = usages.get(member.id);
     return [
       byZone ? member.id : memberLabel(member.id),
+      ...(hasRegions ? [member.region] : []),
       h("bdi", { class: byZone && `member ${zoneColour(member.zone)}` }, member.zone),
       member.reachable ? member.state : h("span", { class: "bad" }, `${member.state}, unreachable`),
       member.partitions,
@@ -91,10 +109,14 @@ function membersCard({ cluster, storage }, byZone) {
         : ["–", "–", "–", "–"]),
     ];
   });
-  const headers = ["Member", "Zone", "State", "Partitions", "Weight", "Role in the metadata log"];
+  const headers = ["Zone", "State", "Partitions", "Weight", "Role in the metadata log"];
   return card(
     "Members",
-    table("Members", [...headers, "Version", "Keys", "Disk used", "Disk free"], rows),
+    table(
+      "Members",
+      ["Member", ...(hasRegions ? ["Region"] : []), ...headers, "Version", "Keys", "Disk used", "Disk free"],
+      rows,
+    ),
     note("Keys counts the replicas of ordinary keys on each member, including deleted keys that are not yet purged."),
   );
 }
@@ -200,7 +222,7 @@ export function ringView() {
   );
   const byZoneCheckbox = h("input", { type: "checkbox", oninput: render });
   const progressPanel = h("div");
-  const membersPanel = h("div");
+  const membersPanel = h("div", { class: "stack" });
   const finder = keyFinder(selectPartition);
   /** @type {State} */
   let state;
@@ -238,7 +260,8 @@ export function ringView() {
     show(arcsGroup, partitionArcs(state, byZoneCheckbox.checked, selectPartition));
     selectPartition(selectedPartition);
     show(progressPanel, state.cluster.change && progressCard(state.cluster.change));
-    show(membersPanel, membersCard(state, byZoneCheckbox.checked));
+    const regions = state.safety?.regions ?? [];
+    show(membersPanel, regions.length > 1 && regionsCard(regions), membersCard(state, byZoneCheckbox.checked));
   }
 
   const legend = note(

@@ -1,6 +1,6 @@
 // The "Try N, R, W" view: sends a read or write, then shows when each replica responded and how its value changed.
 /** @import {RequestStep, View} from "./types.js" @import {KeyState} from "./values.js" */
-import { hasRole, pathOf, fetchPreferenceList, parseProblem, send } from "./api.js";
+import { hasRole, pathOf, fetchJson, fetchPreferenceList, parseProblem, send } from "./api.js";
 import { taskHandler, card, field, h, latestOnlyLoader, note, options, errorMessage, show, svg, table } from "./dom.js";
 import { ACCEPT_OBJECT_DOCUMENT, parseKeyState } from "./values.js";
 import { memberColour, formatCount, memberLabel, maxReplicaCount, formatNumber, rangeFromOne } from "./words.js";
@@ -137,7 +137,7 @@ export function trialView() {
     h("select", { oninput: updateControls }),
     h("select", { oninput: updateControls }),
   ];
-  const quorumSelect = h("select", { oninput: updateControls }, options(["sloppy", "strict"]));
+  const quorumSelect = h("select", { oninput: updateControls }, options(["sloppy", "strict", "local"]));
   const useContextCheckbox = h("input", { type: "checkbox", checked: true });
   const writeButton = h("button", { class: "primary", onclick: () => void (isWriteRequested = true) }, "Write");
   const replicasLoader = latestOnlyLoader(messages);
@@ -147,6 +147,8 @@ export function trialView() {
   let trial;
   let isWriteRequested = true;
   let maxReplicas = 1;
+  /** The region of each member. @type {Map<string, string>} */
+  let regions = new Map();
 
   /** @param {HTMLSelectElement} select @param {number} maximum @param {number} defaultValue */
   function limitOptions(select, maximum, defaultValue) {
@@ -205,7 +207,15 @@ export function trialView() {
     )
       return;
     const path = pathOf({ name: bucketInput.value, strong: false }, keyInput.value);
-    const { primaries, fallbacks } = await fetchPreferenceList(bucketInput.value, keyInput.value, nSelect.value);
+    // Only a strict quorum leaves the region of the node that serves the console.
+    const isRegional = new Set(regions.values()).size > 1 && quorumSelect.value !== "strict";
+    const region = isRegional ? regions.get((await fetchJson("v1/node")).id) : "";
+    const { primaries, fallbacks } = await fetchPreferenceList(
+      bucketInput.value,
+      keyInput.value,
+      nSelect.value,
+      region,
+    );
     const nodes = [...primaries, ...fallbacks.slice(0, SHOWN_FALLBACKS)];
     const statesBefore = await readReplicas(path, nodes);
     const context =
@@ -283,6 +293,7 @@ export function trialView() {
     ),
     update({ cluster }) {
       maxReplicas = maxReplicaCount(cluster);
+      regions = new Map(cluster.members.map((member) => [member.id, member.region]));
       updateControls();
       refreshReplicas();
     },

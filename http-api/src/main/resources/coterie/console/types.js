@@ -1,8 +1,8 @@
 // The types of the API's JSON documents. Only the type checker reads this file; browsers never load it.
 
 /**
- * @typedef {{id: string, http: ?string, peer: ?string, zone: ?string, weight: ?number, state: string,
- *   voter: boolean, reachable: boolean, partitions: number}} Member
+ * @typedef {{id: string, http: ?string, peer: ?string, zone: ?string, region: string, weight: ?number,
+ *   state: string, voter: boolean, reachable: boolean, partitions: number}} Member
  * @typedef {{copiesTotal: number, copiesLeft: number, handoversLeft: number, keys: number, bytes: number,
  *   secondsLeft: ?number}} Progress
  * @typedef {{kind: string, member: string, by?: string, step: string, cancelled: boolean, progress: ?Progress,
@@ -18,7 +18,9 @@
  *   keysRepaired: number}} RepairRound
  * @typedef {{id: number, replicas: string[], missing: string[], unverified: string[], comparedAt: ?string}} Partition
  * @typedef {{target: string, hints: number, bytes: number, oldestAgeSeconds: number}} Hints
- * @typedef {{verdict: Verdict, reasons: {verdict: Verdict, text: string}[], partitions: Partition[],
+ * @typedef {{name: string, members: number, reachable: number, voters: number, oldestHintSeconds: number,
+ *   oldestRepairSeconds: number, neverRepaired: number}} Region
+ * @typedef {{verdict: Verdict, reasons: {verdict: Verdict, text: string}[], partitions: Partition[], regions: Region[],
  *   nodes: {id: string, state: string, hints: Hints[], antiEntropy: ?RepairRound}[]}} Safety
  * @typedef {{uptimeMillis: number, pid: number, processorMillis: number, reads: number, writes: number,
  *   quorumFailures: number, overloaded: number, latency: {millis: number, requests: number}[]}} LoadCounters

@@ -44,7 +44,8 @@ class SafetyAssessmentTest {
                 AntiEntropyStatus.NONE,
                 strong,
                 List.of(),
-                ClockStatus.HEALTHY);
+                ClockStatus.HEALTHY,
+                List.of());
     }
 
     private void setReport(String member, SafetyReport report) {
@@ -180,7 +181,8 @@ class SafetyAssessmentTest {
                         AntiEntropyStatus.NONE,
                         StrongStatus.NONE,
                         List.of("n2"),
-                        ClockStatus.HEALTHY);
+                        ClockStatus.HEALTHY,
+                        List.of());
         NodeId self = new NodeId("n1");
 
         SafetyAssessment safety =
@@ -234,8 +236,39 @@ class SafetyAssessmentTest {
                                     AntiEntropyStatus.NONE,
                                     StrongStatus.NONE,
                                     List.of(),
-                                    clock));
+                                    clock,
+                                    List.of()));
                     assertVerdict(assess(3, 3), Verdict.DEGRADED, reason);
                 });
+    }
+
+    private SafetyAssessment assessTwoRegions() {
+        List<Member> members =
+                IntStream.rangeClosed(1, 6)
+                        .mapToObj(i ->
+                                new Member(new NodeId("n" + i), "z", 1, i <= 3 ? "home" : "east"))
+                        .toList();
+        SafetyReport healthy = report(false, List.of(), Map.of(), StrongStatus.NONE);
+        members.forEach(member ->
+                responses.putIfAbsent(member.id(), new MemberResponse<>(ReplicaState.OK, healthy)));
+        return SafetyAssessment.of(Ring.initial(members, 8), new TreeSet<>(List.of(3)), responses);
+    }
+
+    @Test
+    void regionThatLosesItsMajorityOrAllMembersIsNamed() {
+        assertThat(assessTwoRegions().verdict()).isEqualTo(Verdict.SAFE);
+        assertThat(assessTwoRegions().partitions())
+                .allMatch(partition -> partition.replicas().size() == 6);
+
+        setFailure("n4", ReplicaState.UNREACHABLE);
+        setFailure("n5", ReplicaState.UNREACHABLE);
+        assertVerdict(
+                assessTwoRegions(),
+                Verdict.DEGRADED,
+                "Local quorums fail for some keys in the region east");
+
+        setFailure("n6", ReplicaState.UNREACHABLE);
+        assertVerdict(assessTwoRegions(), Verdict.DEGRADED, "The region east is unreachable");
+        assertThat(assessTwoRegions().reasons()).as("no advice to replace its members").hasSize(1);
     }
 }

@@ -256,7 +256,9 @@ class KubernetesTest {
                     List.of(new Reason(verdict, "Wait."), new Reason(Verdict.SAFE, "A note."));
             Files.write(
                     directory.resolve(verdict + ".json"),
-                    Json.bytes(new SafetyAssessment(verdict, reasons, List.of(), List.of())));
+                    Json.bytes(
+                            new SafetyAssessment(
+                                    verdict, reasons, List.of(), List.of(), List.of())));
         }
         return fakePod("c-0")
                 .with("CONFIGURATION", configuration)

@@ -73,6 +73,7 @@ public final class Shard {
             int shardCount) {
         this.dependencies = dependencies;
         this.context = context;
+        dependencies.engine().setRegionCount(context.rings().readRing().regions().size());
         DroppedHintRepair droppedHintRepair = new DroppedHintRepair(context);
         LostWritesTracker lostWritesTracker = new LostWritesTracker(context, droppedHintRepair);
         PrunedContextEntries prunedEntries = new PrunedContextEntries();
@@ -120,6 +121,7 @@ public final class Shard {
         } else {
             strongShard.onRingChanged(); // must run before anything can report that fetching is
             // complete
+            context.engine().setRegionCount(context.rings().readRing().regions().size());
             antiEntropy.onRingChanged();
             tombstoneCollector.onRingChanged();
             transfers.onRingChanged();

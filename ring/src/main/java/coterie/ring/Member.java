@@ -21,6 +21,9 @@ public record Member(NodeId id, String zone, int weight, String region)
     /** The region of a cluster's initial members. */
     public static final String HOME_REGION = "home";
 
+    public static final String REGION_NAME_RULE =
+            "1 to 64 letters, digits, dots, underscores and hyphens";
+
     private static final Pattern REGION_NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
     public static final int MAX_WEIGHT = 1_000;
@@ -45,14 +48,14 @@ public record Member(NodeId id, String zone, int weight, String region)
             throw new IllegalArgumentException(
                     "weight " + weight + " of " + id + " is not in 0 to " + MAX_WEIGHT);
         }
-        if (!REGION_NAME.matcher(region).matches()) {
+        if (!isRegionName(region)) {
             throw new IllegalArgumentException(
-                    "region '"
-                            + region
-                            + "' of "
-                            + id
-                            + " is not 1 to 64 letters, digits, dots, underscores and hyphens");
+                    "region '" + region + "' of " + id + " is not " + REGION_NAME_RULE);
         }
+    }
+
+    public static boolean isRegionName(String text) {
+        return REGION_NAME.matcher(text).matches();
     }
 
     /** A member of the home region. */

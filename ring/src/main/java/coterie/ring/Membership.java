@@ -4,6 +4,7 @@ import coterie.ring.PendingRingChange.Step;
 import coterie.ring.RingChangeResult.Accepted;
 import coterie.ring.RingChangeResult.Reason;
 import coterie.ring.RingChangeResult.Rejected;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -97,6 +98,21 @@ public record Membership(
         return currentMember != null || change == null
                 ? currentMember
                 : change.targetRing().member(id).orElse(null);
+    }
+
+    /** Returns a member's region. Any other node counts as a node of the home region. */
+    public String regionOf(NodeId id) {
+        Member member = member(id);
+        return member == null ? Member.HOME_REGION : member.region();
+    }
+
+    /** Returns the members of each region, including standbys and joining members. */
+    public SortedMap<String, List<NodeId>> membersByRegion() {
+        SortedMap<String, List<NodeId>> regions = new TreeMap<>();
+        for (NodeId id : states().keySet()) {
+            regions.computeIfAbsent(regionOf(id), _ -> new ArrayList<>()).add(id);
+        }
+        return regions;
     }
 
     /**

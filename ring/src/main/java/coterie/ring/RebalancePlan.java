@@ -23,27 +23,33 @@ public record RebalancePlan(List<Transfer> transfers, int movedPartitions, int m
      * @param n the number of replicas per partition, at least 1
      */
     public static RebalancePlan between(Ring before, Ring after, int n) {
+        List<Transfer> transfers = Transfer.between(before, after, n);
         int moved = 0;
-        for (PartitionId partition : before.partitioner().all()) {
-            moved += before.owner(partition).equals(after.owner(partition)) ? 0 : 1;
+        int minMoved = 0;
+        for (String region : after.regions()) {
+            List<NodeId> oldOwners = before.owners(region);
+            List<NodeId> newOwners = after.owners(region);
+            for (int partition = 0; partition < oldOwners.size(); partition++) {
+                moved += oldOwners.get(partition).equals(newOwners.get(partition)) ? 0 : 1;
+            }
+            minMoved += minMoves(oldOwners, after.members(region));
         }
-        return new RebalancePlan(
-                Transfer.between(before, after, n), moved, minMoves(before, after));
+        return new RebalancePlan(transfers, moved, minMoved);
     }
 
     /**
      * Each member can keep its partitions up to its share, rounded down. Each share that is rounded
      * up lets one member keep one more. All other partitions must move.
      */
-    private static int minMoves(Ring before, Ring after) {
+    private static int minMoves(List<NodeId> oldOwners, List<Member> newMembers) {
         TreeMap<NodeId, Integer> ownedCounts = new TreeMap<>();
-        before.owners().forEach(owner -> ownedCounts.merge(owner, 1, Integer::sum));
-        int partitionCount = before.owners().size();
-        long totalWeight = after.members().stream().mapToLong(Member::weight).sum();
+        oldOwners.forEach(owner -> ownedCounts.merge(owner, 1, Integer::sum));
+        int partitionCount = oldOwners.size();
+        long totalWeight = newMembers.stream().mapToLong(Member::weight).sum();
         int unmovedCount = 0;
         int sharesToRoundUp = partitionCount;
         int roundUpCandidates = 0;
-        for (Member member : after.members()) {
+        for (Member member : newMembers) {
             long share = (long) partitionCount * member.weight();
             int roundedDownShare = (int) (share / totalWeight);
             int owned = ownedCounts.getOrDefault(member.id(), 0);

@@ -209,6 +209,11 @@ public final class Ring {
         return regions.getFirst().owners();
     }
 
+    /** The owner of each partition in a region, or in the oldest if it has no replicas. */
+    public List<NodeId> owners(String region) {
+        return servingRegion(region).owners();
+    }
+
     /** The owner of each partition, for each of the {@link #regions}. */
     public List<List<NodeId>> ownersByRegion() {
         return regions.stream().map(RegionRing::owners).toList();
@@ -246,6 +251,11 @@ public final class Ring {
         return members;
     }
 
+    /** Returns a region's members, including standbys, sorted by id. */
+    public List<Member> members(String region) {
+        return members.stream().filter(member -> member.region().equals(region)).toList();
+    }
+
     public Optional<Member> member(NodeId id) {
         for (Member member : members) {
             if (member.id().equals(id)) {
@@ -269,8 +279,7 @@ public final class Ring {
      * non-member.
      */
     public List<PartitionId> partitionsOwnedBy(NodeId node) {
-        List<NodeId> owners =
-                servingRegion(member(node).map(Member::region).orElse(Member.HOME_REGION)).owners();
+        List<NodeId> owners = owners(member(node).map(Member::region).orElse(Member.HOME_REGION));
         return partitioner.all().stream()
                 .filter(partition -> owners.get(partition.value()).equals(node))
                 .toList();

@@ -15,8 +15,8 @@ import java.util.List;
 public record Transfer(PartitionId partition, NodeId from, NodeId to) {
 
     /**
-     * Returns the transfers that copy each partition to its {@code n} primaries in the new ring,
-     * ordered by partition.
+     * Returns the transfers that copy each partition to its {@code n} primaries in each region of
+     * the new ring, ordered by partition. A new region is filled from the oldest.
      *
      * @throws IllegalArgumentException if the rings differ in partition count, or {@code n} is
      *     below 1
@@ -30,19 +30,24 @@ public record Transfer(PartitionId partition, NodeId from, NodeId to) {
                             + after.partitioner().partitions()
                             + " partitions");
         }
+        if (n < 1) {
+            throw new IllegalArgumentException("n " + n + " is below 1");
+        }
         List<Transfer> transfers = new ArrayList<>();
         for (PartitionId partition : before.partitioner().all()) {
-            PreferenceList oldList = before.preferenceList(partition, n);
-            PreferenceList newList = after.preferenceList(partition, n);
-            Deque<NodeId> departing = new ArrayDeque<>(oldList.primaries());
-            departing.removeIf(newList::isPrimary);
-            for (NodeId newPrimary : newList.primaries()) {
-                if (!oldList.isPrimary(newPrimary)) {
-                    NodeId from =
-                            departing.isEmpty()
-                                    ? oldList.primaries().getFirst()
-                                    : departing.removeFirst();
-                    transfers.add(new Transfer(partition, from, newPrimary));
+            for (String region : after.regions()) {
+                PreferenceList oldList = before.localPreferenceList(partition, n, region);
+                PreferenceList newList = after.localPreferenceList(partition, n, region);
+                Deque<NodeId> departing = new ArrayDeque<>(oldList.primaries());
+                departing.removeIf(newList::isPrimary);
+                for (NodeId newPrimary : newList.primaries()) {
+                    if (!oldList.isPrimary(newPrimary)) {
+                        NodeId from =
+                                departing.isEmpty()
+                                        ? oldList.primaries().getFirst()
+                                        : departing.removeFirst();
+                        transfers.add(new Transfer(partition, from, newPrimary));
+                    }
                 }
             }
         }

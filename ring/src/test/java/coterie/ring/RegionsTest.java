@@ -43,7 +43,9 @@ class RegionsTest {
     void globalListInterleavesTheRegionsOldestFirstInEveryPartition() {
         Ring two = ring(List.of(region("home", 3, 1), region("west", 3, 1)));
         Ring three =
-                two.next(Stream.concat(two.members().stream(), region("east", 3, 1).stream()).toList());
+                two.next(
+                        Stream.concat(two.members().stream(), region("east", 3, 1).stream())
+                                .toList());
 
         for (PartitionId partition : two.partitioner().all()) {
             assertThat(regionsOf(two.preferenceList(partition, N).primaries()))
@@ -139,7 +141,8 @@ class RegionsTest {
     private static RingChange withWeight(List<Member> members, int weight) {
         return RingChange.of(
                 members.stream()
-                        .<RingChange>map(member -> new RingChange.Reshape(member.withWeight(weight)))
+                        .<RingChange>map(
+                                member -> new RingChange.Reshape(member.withWeight(weight)))
                         .toList());
     }
 
@@ -176,10 +179,40 @@ class RegionsTest {
                 .contains("north1", "new region north", "at most 4");
         assertThat(rejection(ring, new RingChange.Join(region("west", 2, 0).getLast())))
                 .isEqualTo("accepted");
-        assertThat(rejection(ring, new RingChange.Replace(east1, region("west", 1, 0).getFirst(), true)))
+        assertThat(
+                        rejection(
+                                ring,
+                                new RingChange.Replace(
+                                        east1, region("west", 1, 0).getFirst(), true)))
                 .isEqualTo("west1 of the region west cannot replace east1 of the region east");
         assertThat(rejection(ring, new RingChange.Reshape(Member.of(east1))))
                 .isEqualTo("east1 cannot move from the region east to home");
         assertThatThrownBy(() -> new Member(east1, "z", 1, "a b")).hasMessageContaining("'a b'");
+    }
+
+    @Test
+    void planCopiesEachPartitionToANewRegionAndOtherwiseStaysWithinOne() {
+        Ring one = ring(List.of(region("home", 3, 1)));
+        Ring two =
+                one.next(
+                        Stream.concat(one.members().stream(), region("east", 3, 1).stream())
+                                .toList());
+        Ring grown =
+                two.next(
+                        Stream.concat(one.members().stream(), region("east", 4, 1).stream())
+                                .toList());
+
+        assertThat(RebalancePlan.between(one, two, N).transfers())
+                .hasSize(8 * N)
+                .allMatch(transfer ->
+                        regionsOf(List.of(transfer.from(), transfer.to()))
+                                .equals(List.of("home", "east")));
+        RebalancePlan growth = RebalancePlan.between(two, grown, N);
+        assertThat(growth.minMovedPartitions()).isEqualTo(2);
+        assertThat(growth.transfers())
+                .isNotEmpty()
+                .allMatch(transfer ->
+                        regionsOf(List.of(transfer.from(), transfer.to()))
+                                .equals(List.of("east", "east")));
     }
 }

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param initialMembers the peer addresses of all initial members, including this node; empty if
  *     not given
  * @param join how it joins a running cluster, or null if it does not
+ * @param region the region that the operator has named, or null
  */
 public record NodeIdentity(
         NodeId id,
@@ -32,7 +33,8 @@ public record NodeIdentity(
         @Nullable HostPort advertisePeer,
         SortedMap<NodeId, HostPort> initialMembers,
         @Nullable Join join,
-        String zone) {
+        String zone,
+        @Nullable String region) {
 
     /**
      * The settings for joining a running cluster.
@@ -98,6 +100,10 @@ public record NodeIdentity(
             values.reject(
                     Setting.ZONE, "does not have 1 to " + Member.MAX_ZONE_LENGTH + " characters");
         }
+        String region = sources.text(Setting.REGION);
+        if (region != null && !Member.isRegionName(region)) {
+            values.reject(Setting.REGION, "is not " + Member.REGION_NAME_RULE);
+        }
         if (id == null
                 || dataDirectory == null
                 || initialMembers == null
@@ -115,7 +121,8 @@ public record NodeIdentity(
                         advertisePeer,
                         initialMembers,
                         join,
-                        zone)
+                        zone,
+                        region)
                 .withHttpPort(http.port());
     }
 
@@ -143,7 +150,8 @@ public record NodeIdentity(
                 advertisePeer,
                 initialMembers,
                 join,
-                zone);
+                zone,
+                region);
     }
 
     private static @Nullable Join join(SettingValues values) {

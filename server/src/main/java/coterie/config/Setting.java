@@ -43,6 +43,11 @@ public enum Setting {
             Topic.MEMBERSHIP,
             Range.NODE_ID,
             "the id of the member whose partitions this node takes over when it joins"),
+    REGION(
+            "region",
+            Topic.MEMBERSHIP,
+            Range.describedAs(Member.REGION_NAME_RULE),
+            "the data centre that this node joins; required if the cluster has any but home"),
     ZONE(
             "zone",
             Topic.NODE,

@@ -13,6 +13,7 @@ import coterie.replication.strong.transaction.TransactionRecordDecoder;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.ring.Ring;
 import coterie.server.BackupQuorums.Choice;
 import coterie.server.BackupRows.RowCopy;
@@ -39,6 +40,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 
@@ -200,30 +203,38 @@ public final class BackupReader implements AutoCloseable {
 
     /** Describes each bucket, or class of buckets, that has partitions which are in no backup. */
     public List<String> incompleteBuckets() {
-        Map<String, Integer> replicaCounts = new LinkedHashMap<>();
-        metadata.buckets().forEach((name, properties) -> replicaCounts.put(name, properties.n()));
-        replicaCounts.put("all without properties", BucketProperties.DEFAULT.n());
+        Ring ring = metadata.membership().ring();
+        Map<Integer, Long> missingByN = new HashMap<>();
+        IntFunction<Long> missingOrdinary =
+                n ->
+                        missingByN.computeIfAbsent(
+                                n,
+                                _ ->
+                                        countMissingPartitions(
+                                                partition -> ring.replicas(partition).nodes(n)));
+        Map<String, Long> missing = new LinkedHashMap<>();
+        metadata.buckets()
+                .forEach((name, properties) ->
+                        missing.put(name, missingOrdinary.apply(properties.n())));
+        missing.put("all without properties", missingOrdinary.apply(BucketProperties.DEFAULT.n()));
         if (metadata.strong().isInUse()) {
-            replicaCounts.put("all with strong keys", metadata.strong().replicaCount());
+            int n = metadata.strong().replicaCount();
+            missing.put(
+                    "all with strong keys",
+                    countMissingPartitions(
+                            partition -> ring.preferenceList(partition, n).primaries()));
         }
-        Map<Integer, Long> missingByReplicaCount = new HashMap<>();
-        List<String> descriptions = new ArrayList<>();
-        replicaCounts.forEach((name, n) -> {
-            long missing = missingByReplicaCount.computeIfAbsent(n, this::countMissingPartitions);
-            if (missing > 0) {
-                descriptions.add(name + ": " + missing + " partitions");
-            }
-        });
-        return descriptions;
+        return missing.entrySet().stream()
+                .filter(bucket -> bucket.getValue() > 0)
+                .map(bucket -> bucket.getKey() + ": " + bucket.getValue() + " partitions")
+                .toList();
     }
 
-    private long countMissingPartitions(int replicaCount) {
-        Ring ring = metadata.membership().ring();
+    private long countMissingPartitions(Function<PartitionId, List<NodeId>> replicas) {
         Set<NodeId> missing = membersWithoutBackup();
-        int n = Math.min(replicaCount, ring.nonStandbyCount());
-        return ring.partitioner().all().stream()
-                .filter(partition ->
-                        missing.containsAll(ring.preferenceList(partition, n).primaries()))
+        return metadata.membership().ring().partitioner().all().stream()
+                .map(replicas)
+                .filter(missing::containsAll)
                 .count();
     }
 

@@ -31,6 +31,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -125,6 +126,7 @@ record Bootstrap(
             return resumed;
         }
         requireConsistentDirectory(identity, directory, metadata.membership());
+        requireSameRegion(identity, metadata.membership().member(identity.id()));
         Set<NodeId> listedMembers = identity.initialMembers().keySet();
         Set<NodeId> members = metadata.membership().states().keySet();
         Set<NodeId> currentAndFormerPeers = new TreeSet<>(members);
@@ -160,6 +162,17 @@ record Bootstrap(
         return storedLog.initialMembers().size() > 1
                 && !runHistory.localRuns().isEmpty()
                 && runHistory.peerRuns().isEmpty();
+    }
+
+    private static void requireSameRegion(NodeIdentity identity, @Nullable Member member)
+            throws StartException {
+        if (member != null
+                && identity.region() != null
+                && !identity.region().equals(member.region())) {
+            throw new StartException(
+                    "--region is %s, but %s is a member of the region %s, and cannot move"
+                            .formatted(identity.region(), identity.id(), member.region()));
+        }
     }
 
     private static String describeDifference(Set<NodeId> listedMembers, Set<NodeId> members) {
@@ -216,6 +229,11 @@ record Bootstrap(
     private static Bootstrap createCluster(
             NodeIdentity identity, Settings settings, LockedDirectory directory)
             throws StartException {
+        if (identity.region() != null && !identity.region().equals(Member.HOME_REGION)) {
+            throw new StartException(
+                    "--region is %s, but initial members belong to the region %s; other regions use --join"
+                            .formatted(identity.region(), Member.HOME_REGION));
+        }
         ClusterId clusterId =
                 ClusterId.of(identity.initialMembers().keySet(), settings.partitions());
         List<Member> members = identity.initialMembers().keySet().stream().map(Member::of).toList();

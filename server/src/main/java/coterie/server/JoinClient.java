@@ -5,6 +5,7 @@ import coterie.config.NodeIdentity;
 import coterie.replication.membership.JoinCodec;
 import coterie.replication.membership.JoinRequest;
 import coterie.replication.membership.JoinResponse;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.transport.NonMemberCall;
@@ -87,11 +88,17 @@ final class JoinClient {
         HostPort peer = Objects.requireNonNullElse(identity.advertisePeer(), identity.peer());
         HostPort http = Objects.requireNonNullElse(identity.advertiseHttp(), identity.http());
         return new JoinRequest(
-                new Member(identity.id(), identity.zone(), join.standby() ? 0 : 1),
+                new Member(
+                        identity.id(),
+                        identity.zone(),
+                        join.standby() ? 0 : 1,
+                        Objects.requireNonNullElse(identity.region(), Member.HOME_REGION)),
                 new MemberAddress(peer, http),
                 join.replaces(),
                 clusterId,
-                JoinCodec.formats());
+                JoinCodec.formats(),
+                ClusterVersion.LATEST.metadataFormat(),
+                identity.region() != null);
     }
 
     private static void requireFreePort(HostPort address, String purpose) throws StartException {

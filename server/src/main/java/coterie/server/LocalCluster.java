@@ -3,11 +3,14 @@ package coterie.server;
 import coterie.config.NodeIdentity;
 import coterie.config.Settings;
 import coterie.replication.membership.metadata.HostPort;
+import coterie.ring.Member;
 import coterie.ring.NodeId;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -24,7 +27,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * Not thread-safe.
  */
 public final class LocalCluster {
+
+    /** The names of the regions, of which a cluster uses the first few. */
+    public static final List<String> REGIONS = List.of(Member.HOME_REGION, "east", "west", "south");
 
     private static final String LOOPBACK = "127.0.0.1";
     private static final int PEER_PORT_OFFSET = 1_000;
@@ -49,28 +54,45 @@ public final class LocalCluster {
     private final HostContext host;
     private final Map<NodeId, NodeIdentity> identities = new TreeMap<>();
     private final Map<NodeId, Server> running = new TreeMap<>();
-    private volatile SortedSet<NodeId> isolated = Collections.emptySortedSet();
+    private volatile LocalNetwork network;
+
+    /** Creates a cluster with one region. */
+    public LocalCluster(int nodes, int httpPort, Path data, Settings settings, HostContext host)
+            throws StartException {
+        this(nodes, 1, httpPort, data, settings, host);
+    }
 
     /**
      * Creates the cluster without starting it.
      *
-     * @param nodes the number of nodes, at least 1
+     * @param nodesPerRegion at least 1, and with several regions at least 3
      * @param httpPort the first of the nodes' consecutive client ports, or 0 to choose free ones
      * @param data the parent of the nodes' data directories
      * @param host provides the cores and memory that the nodes share
      * @throws StartException if there are not enough free ports
      */
-    public LocalCluster(int nodes, int httpPort, Path data, Settings settings, HostContext host)
+    public LocalCluster(
+            int nodesPerRegion,
+            int regionCount,
+            int httpPort,
+            Path data,
+            Settings settings,
+            HostContext host)
             throws StartException {
+        int nodes = nodesPerRegion * regionCount;
         this.settings = settings;
         this.host = host.perNodeShare(nodes);
         SortedMap<NodeId, HostPort> peers = new TreeMap<>();
         int firstPort = httpPort == 0 ? findFreePortRange(nodes) : httpPort;
         List<Integer> ports = freePeerPorts(nodes, firstPort);
-        for (int i = 0; i < nodes; i++) {
+        for (int i = 0; i < nodesPerRegion; i++) {
             peers.put(new NodeId("n" + (i + 1)), new HostPort(LOOPBACK, ports.get(i)));
         }
+        Map<NodeId, String> regions = new TreeMap<>();
+        NodeIdentity.Join join = new NodeIdentity.Join(peers.firstEntry().getValue(), true, null);
         for (int i = 0; i < nodes; i++) {
+            String region = REGIONS.get(i / nodesPerRegion);
+            boolean isInitialMember = i < nodesPerRegion;
             NodeId id = new NodeId("n" + (i + 1));
             HostPort http = new HostPort(LOOPBACK, firstPort + i);
             HostPort peer = new HostPort(LOOPBACK, ports.get(i));
@@ -83,10 +105,13 @@ public final class LocalCluster {
                             peer,
                             null,
                             null,
-                            peers,
-                            null,
-                            "default"));
+                            isInitialMember ? peers : new TreeMap<>(),
+                            isInitialMember ? null : join,
+                            Member.DEFAULT_ZONE,
+                            region));
+            regions.put(id, region);
         }
+        this.network = new LocalNetwork(regions, Collections.emptySortedSet(), Duration.ZERO);
     }
 
     /**
@@ -139,19 +164,41 @@ public final class LocalCluster {
         }
     }
 
-    /** Starts all nodes in parallel, and waits until they are ready. */
+    /** Starts all nodes, and waits until they are ready and each region has its replicas. */
     public void start() throws StartException, InterruptedException {
         try {
-            inParallel(identities.values(), identity -> start(identity));
+            inParallel(
+                    identities.values().stream().filter(node -> node.join() == null).toList(),
+                    this::start);
+            joinOtherRegions();
             inParallel(
                     List.copyOf(running.values()),
                     server -> {
                         server.awaitReady(identities.keySet());
                         return server;
                     });
+            if (regions().size() > 1) {
+                RegionActivation.run(
+                        running.values().stream().map(Server::node).toList(), regions());
+            }
         } catch (StartException | InterruptedException e) {
             killAll();
             throw e;
+        }
+    }
+
+    /** Starts one node at a time, because the cluster accepts only one ring change at once. */
+    private void joinOtherRegions() throws StartException, InterruptedException {
+        Map<NodeId, Server> home = Map.copyOf(running);
+        for (NodeIdentity identity : identities.values()) {
+            if (identity.join() != null) {
+                if (!Files.exists(identity.dataDirectory())) {
+                    for (Server member : home.values()) {
+                        member.awaitReady(home.keySet());
+                    }
+                }
+                var _ = start(identity);
+            }
         }
     }
 
@@ -161,7 +208,7 @@ public final class LocalCluster {
                         identity,
                         settings,
                         host.with(_ -> stopInBackground(identity.id())),
-                        blockedPeersOf(identity.id()));
+                        network.seenFrom(identity.id()));
         synchronized (running) {
             running.put(identity.id(), server);
         }
@@ -224,6 +271,15 @@ public final class LocalCluster {
         return List.copyOf(identities.keySet());
     }
 
+    /** The names of the regions, oldest first. */
+    public List<String> regions() {
+        return REGIONS.stream().filter(network.regions()::containsValue).toList();
+    }
+
+    public String regionOf(NodeId node) {
+        return network.regions().getOrDefault(node, Member.HOME_REGION);
+    }
+
     /** Returns the nodes' client URLs, sorted by node id. */
     public List<String> urls() {
         return identities.values().stream()
@@ -263,20 +319,28 @@ public final class LocalCluster {
      * set heals it.
      */
     public void isolate(Set<NodeId> nodes) {
-        isolated = Collections.unmodifiableSortedSet(new TreeSet<>(nodes));
-        synchronized (running) {
-            running.forEach((id, server) -> server.blockPeers(blockedPeersOf(id)));
-        }
+        simulate(
+                new LocalNetwork(
+                        network.regions(),
+                        Collections.unmodifiableSortedSet(new TreeSet<>(nodes)),
+                        network.roundTrip()));
     }
 
     /** The nodes that {@link #isolate} has cut off. */
     public SortedSet<NodeId> isolated() {
-        return isolated;
+        return network.isolated();
     }
 
-    private Predicate<NodeId> blockedPeersOf(NodeId node) {
-        Set<NodeId> side = isolated;
-        return side.isEmpty() ? _ -> false : peer -> side.contains(peer) != side.contains(node);
+    /** Sets the round-trip time between nodes of different regions, which is 0 at first. */
+    public void setRegionDelay(Duration roundTrip) {
+        simulate(new LocalNetwork(network.regions(), network.isolated(), roundTrip));
+    }
+
+    private void simulate(LocalNetwork changed) {
+        network = changed;
+        synchronized (running) {
+            running.forEach((id, server) -> server.simulate(changed.seenFrom(id)));
+        }
     }
 
     /** Stops all nodes gracefully. */

@@ -14,7 +14,6 @@ import coterie.ring.ClusterId;
 import coterie.ring.Key;
 import coterie.ring.Ring;
 import coterie.ring.Target;
-import coterie.storage.StoredRecord;
 import coterie.storage.lmdb.DirectorySnapshot;
 import java.io.IOException;
 import java.time.Duration;
@@ -198,11 +197,9 @@ record NodeBackups(
         }
         Ring ring = metadata.membership().ring();
         StringBuilder placement = new StringBuilder().append(bootstrapId);
-        int replicaCount = Math.min(ring.nonStandbyCount(), StoredRecord.MAX_REPLICA_COUNT);
         ring.partitioner()
                 .all()
-                .forEach(partition ->
-                        placement.append(ring.preferenceList(partition, replicaCount).primaries()));
+                .forEach(partition -> placement.append(ring.replicas(partition).nodes()));
         return UUID.nameUUIDFromBytes(placement.toString().getBytes(UTF_8)).toString();
     }
 }

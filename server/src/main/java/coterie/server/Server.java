@@ -20,6 +20,7 @@ import coterie.replication.shard.ShardDependencies;
 import coterie.replication.transport.PeerSettings;
 import coterie.replication.transport.PeerTransport;
 import coterie.replication.transport.ShardLoop;
+import coterie.replication.transport.SimulatedNetwork;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.server.dynamodb.DynamoEndpoint;
@@ -38,7 +39,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -192,12 +192,12 @@ public final class Server {
      */
     public static Server start(NodeIdentity identity, Settings settings, HostContext host)
             throws StartException {
-        return start(identity, settings, host, _ -> false);
+        return start(identity, settings, host, SimulatedNetwork.NONE);
     }
 
-    /** Starts a node that is cut off from some peers from the beginning. */
+    /** Starts a node whose links are simulated from the beginning. */
     static Server start(
-            NodeIdentity identity, Settings settings, HostContext host, Predicate<NodeId> isBlocked)
+            NodeIdentity identity, Settings settings, HostContext host, SimulatedNetwork network)
             throws StartException {
         NodeIdentity resolvedIdentity = EphemeralPort.assign(identity);
         NodeSecurity security = new NodeSecurity(resolvedIdentity, settings.security());
@@ -218,7 +218,7 @@ public final class Server {
             server =
                     new Server(
                             resolvedIdentity, settings, storage, bootstrap, host, security, vertx);
-            server.blockPeers(isBlocked);
+            server.simulate(network);
             server.bind();
             return server;
         } catch (StartException | RuntimeException e) {
@@ -346,9 +346,13 @@ public final class Server {
         return readiness.await(running);
     }
 
-    /** See {@link PeerTransport#blockPeers}. */
-    void blockPeers(Predicate<NodeId> isBlocked) {
-        transport.blockPeers(isBlocked);
+    /** See {@link PeerTransport#simulate}. */
+    void simulate(SimulatedNetwork network) {
+        transport.simulate(network);
+    }
+
+    Node node() {
+        return node;
     }
 
     public NodeId id() {

@@ -104,6 +104,12 @@ public interface StorageEngine {
     void setChangeListener(@Nullable ChangeListener listener);
 
     /**
+     * Sets the number of regions that have replicas, which is 1 at first. A counter needs more
+     * subtotals before it is folded if more replicas increment it.
+     */
+    void setRegionCount(int count);
+
+    /**
      * Returns the totals of durable hints for each target that has any, sorted by target.
      * Thread-safe, and served from memory.
      */

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
             "Measures three 'serve' processes over HTTP: warm-up, the cost of siblings and"
                     + " feeds, the DynamoDB API, value sizes, key counts (also with a page"
                     + " cache smaller than the data), latency against rate, overload, a dead node,"
-                    + " recovery after an absence, a crash or a lost disk, and backups."
+                    + " recovery after an absence, a crash or a lost disk, backups, and two regions."
                     + " It starts and stops the nodes itself.",
             "Percentiles are those of successful requests, and count from when a request was due."
                     + " 'server µs' is the CPU time of all nodes per request, and 'client µs' that of"
@@ -49,7 +49,8 @@ public final class EndToEndCommand extends BenchmarkCommand {
         absence,
         recovery,
         pause,
-        backup
+        backup,
+        regions
     }
 
     @Option(
@@ -155,6 +156,9 @@ public final class EndToEndCommand extends BenchmarkCommand {
         }
         if (isSelected(Experiment.backup)) {
             sections.add(new BackupExperiment(testbed).measureSizes());
+        }
+        if (isSelected(Experiment.regions)) {
+            sections.addAll(new RegionExperiment(testbed).measure());
         }
         return sections;
     }

@@ -104,6 +104,13 @@ public final class ProcessCluster implements AutoCloseable {
     public ProcessCluster startDev(
             int nodes, int httpPort, List<String> settings, List<String> jvmFlags)
             throws IOException {
+        return startDev(nodes, 1, httpPort, settings, jvmFlags);
+    }
+
+    /** Like the other {@code startDev}, with this many nodes in each region. */
+    public ProcessCluster startDev(
+            int nodes, int regions, int httpPort, List<String> settings, List<String> jvmFlags)
+            throws IOException {
         isDev = true;
         ProcessBuilder dev =
                 coterieCommand(
@@ -113,6 +120,12 @@ public final class ProcessCluster implements AutoCloseable {
                         "--http-port=" + httpPort,
                         "--data=" + directory(),
                         "--anti-entropy.enabled=false");
+        // Releases before 0.4, which may be under test, lack the option.
+        if (regions > 1) {
+            dev.command(
+                    Stream.concat(dev.command().stream(), Stream.of("--regions=" + regions))
+                            .toList());
+        }
         // Nodes are killed and restarted on purpose, which is not worth logging.
         dev.environment().putIfAbsent("COTERIE_LOG_LEVEL", "warn");
         dev.environment()
@@ -123,12 +136,12 @@ public final class ProcessCluster implements AutoCloseable {
         return start(() -> {
             launch(dev.redirectError(Redirect.INHERIT));
             awaitDevOutput("ready ");
-            return IntStream.range(httpPort, httpPort + nodes).boxed().toList();
+            return IntStream.range(httpPort, httpPort + nodes * regions).boxed().toList();
         });
     }
 
     /** Sends a command to the console of {@code coterie dev}, and waits for its confirmation. */
-    void runConsoleCommand(String command, String confirmation) throws IOException {
+    public void runConsoleCommand(String command, String confirmation) throws IOException {
         send(processes.getFirst(), command);
         awaitDevOutput(confirmation);
     }
@@ -247,6 +260,14 @@ public final class ProcessCluster implements AutoCloseable {
     public SystemUnderTest firstNodes(int nodes) {
         return new SystemUnderTest(
                 endpoints.subList(0, nodes), new Routing.PerClient(nodes), cpuTime());
+    }
+
+    /** Like {@link #firstNodes}, with the last nodes. */
+    public SystemUnderTest lastNodes(int nodes) {
+        return new SystemUnderTest(
+                endpoints.subList(endpoints.size() - nodes, endpoints.size()),
+                new Routing.PerClient(nodes),
+                cpuTime());
     }
 
     /** Sends each request to a replica of its key. */

@@ -53,7 +53,7 @@ public final class VariantOptions {
             description = "Acknowledgements that a write waits for. Default: the bucket's.")
     private @Nullable String w;
 
-    @Option(names = "--quorum", description = "strict or sloppy. Default: the bucket's.")
+    @Option(names = "--quorum", description = "strict, local or sloppy. Default: the bucket's.")
     private @Nullable String quorum;
 
     @Option(

@@ -106,9 +106,9 @@ public final class RequestCostsCommand extends BenchmarkCommand {
 
     @Option(
             names = "--quorums",
-            paramLabel = "strict|sloppy",
+            paramLabel = "strict|sloppy|local",
             split = ",",
-            description = "strict or sloppy. Default: strict.")
+            description = "strict, sloppy or local. Default: strict.")
     private List<String> quorums = List.of();
 
     @Mixin private final TableOptions tables = new TableOptions();
@@ -173,7 +173,10 @@ public final class RequestCostsCommand extends BenchmarkCommand {
                                     new CostBenchmarkRunner.Section(
                                             setup,
                                             parseEnum(
-                                                    List.of(Quorum.Kind.STRICT, Quorum.Kind.SLOPPY),
+                                                    List.of(
+                                                            Quorum.Kind.STRICT,
+                                                            Quorum.Kind.SLOPPY,
+                                                            Quorum.Kind.LOCAL),
                                                     quorum)));
                         }
                     }

@@ -62,6 +62,19 @@ class EndToEndCommandTest {
     @Tag("long")
     @Tag("processes")
     @Test
+    @Tag("long")
+    @Tag("regions")
+    void regionsAreMeasured() {
+        String launcher = String.join(",", ClassPathLauncher.command());
+        int status = command.run("--launcher=" + launcher, "--tiny", "--only=regions");
+
+        assertThat(status).isZero();
+        assertThat(command.out())
+                .contains("| local, 80ms ")
+                .containsPattern("isolation, [1-9][\\d,]* hints were delivered");
+    }
+
+    @Test
     void backupsAreMeasured() {
         String launcher = String.join(",", ClassPathLauncher.command());
         int status = command.run("--launcher=" + launcher, "--tiny", "--only=pause,backup");

@@ -1,5 +1,6 @@
 package coterie.cli.admin;
 
+import coterie.cli.api.ApiClient;
 import java.util.Map;
 import picocli.CommandLine.Command;
 
@@ -15,7 +16,7 @@ import picocli.CommandLine.Command;
 public final class CancelCommand extends RingChangeCommand {
 
     @Override
-    ChangeRequest changeRequest() {
+    ChangeRequest changeRequest(ApiClient api) {
         return new ChangeRequest("POST", "/v1/cluster/cancel", false, Map.of());
     }
 }

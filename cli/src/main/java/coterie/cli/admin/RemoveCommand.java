@@ -1,9 +1,9 @@
 package coterie.cli.admin;
 
-import java.util.List;
+import coterie.cli.api.ApiClient;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 @Command(
         name = "remove",
@@ -16,11 +16,7 @@ import picocli.CommandLine.Parameters;
         mixinStandardHelpOptions = true)
 public final class RemoveCommand extends RingChangeCommand {
 
-    @Parameters(
-            arity = "1..*",
-            paramLabel = "ID",
-            description = "the members, which change together")
-    private List<String> ids = List.of();
+    @Mixin private final MemberSelection members = new MemberSelection();
 
     @Option(
             names = "--force",
@@ -30,7 +26,7 @@ public final class RemoveCommand extends RingChangeCommand {
     private boolean force;
 
     @Override
-    ChangeRequest changeRequest() {
-        return ChangeRequest.post(String.join(",", ids), "remove", force);
+    ChangeRequest changeRequest(ApiClient api) {
+        return ChangeRequest.post(members.resolve(api), "remove", force);
     }
 }

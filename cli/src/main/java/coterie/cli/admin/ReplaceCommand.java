@@ -1,5 +1,6 @@
 package coterie.cli.admin;
 
+import coterie.cli.api.ApiClient;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -33,7 +34,7 @@ public final class ReplaceCommand extends RingChangeCommand {
     private boolean force;
 
     @Override
-    ChangeRequest changeRequest() {
+    ChangeRequest changeRequest(ApiClient api) {
         return new ChangeRequest(
                 "POST", ChangeRequest.path(id) + "/replace", force, Map.of("by", standbyId));
     }

@@ -57,12 +57,12 @@ public abstract class RingChangeCommand implements Subcommand {
         }
     }
 
-    abstract ChangeRequest changeRequest();
+    abstract ChangeRequest changeRequest(ApiClient api);
 
     @Override
     public final Integer call() throws IOException {
         ApiClient api = client.client();
-        ApiClient.ApiResponse response = send(api, changeRequest());
+        ApiClient.ApiResponse response = send(api, changeRequest(api));
         PlanDocument plan = response.as(PlanDocument.class);
         try (StandardOutput console = new StandardOutput()) {
             if (json) {

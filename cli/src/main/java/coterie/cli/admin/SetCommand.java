@@ -1,14 +1,14 @@
 package coterie.cli.admin;
 
+import coterie.cli.api.ApiClient;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 @Command(
@@ -22,11 +22,7 @@ public final class SetCommand extends RingChangeCommand {
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec command;
 
-    @Parameters(
-            arity = "1..*",
-            paramLabel = "ID",
-            description = "the members, which change together")
-    private List<String> ids = List.of();
+    @Mixin private final MemberSelection members = new MemberSelection();
 
     @Option(
             names = "--weight",
@@ -43,7 +39,7 @@ public final class SetCommand extends RingChangeCommand {
     private @Nullable String zone;
 
     @Override
-    ChangeRequest changeRequest() {
+    ChangeRequest changeRequest(ApiClient api) {
         if (weight == null && zone == null) {
             throw new ParameterException(
                     command.commandLine(), "nothing to change: give --weight, --zone, or both");
@@ -55,6 +51,6 @@ public final class SetCommand extends RingChangeCommand {
         if (zone != null) {
             body.put("zone", zone);
         }
-        return new ChangeRequest("PATCH", ChangeRequest.path(String.join(",", ids)), false, body);
+        return new ChangeRequest("PATCH", ChangeRequest.path(members.resolve(api)), false, body);
     }
 }

@@ -123,6 +123,10 @@ public final class ApiClient {
         return members;
     }
 
+    public boolean hasSeveralRegions() {
+        return status().membersByRegion().size() > 1;
+    }
+
     /** The cluster's id. */
     public String clusterId() {
         return status().cluster();

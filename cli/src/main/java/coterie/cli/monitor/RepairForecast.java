@@ -68,7 +68,7 @@ final class RepairForecast {
         if (member == null) {
             return 0;
         }
-        return cluster.members().size() <= 3
+        return cluster.membersByRegion().getOrDefault(member.region(), List.of()).size() <= 3
                 ? 1
                 : Math.min(1, 3.0 * member.partitions() / cluster.partitions());
     }

@@ -1,11 +1,14 @@
 package coterie.cli.monitor;
 
 import coterie.cli.options.DocumentCommand;
+import coterie.cli.options.KeyParameters;
 import coterie.cli.output.ProgressText;
 import coterie.cli.output.StandardOutput;
 import coterie.cli.output.TextTable;
 import coterie.http.document.RingDocument;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 @Command(
         name = "ring",
@@ -14,8 +17,20 @@ import picocli.CommandLine.Command;
         mixinStandardHelpOptions = true)
 public final class RingCommand extends DocumentCommand<RingDocument> {
 
+    @Option(
+            names = "--region",
+            paramLabel = "REGION",
+            description =
+                    "print the replicas in this region (default: those that strict requests use)")
+    private @Nullable String region;
+
     public RingCommand() {
         super("/v1/cluster/ring", RingDocument.class);
+    }
+
+    @Override
+    public String query() {
+        return region == null ? "" : "?region=" + KeyParameters.percentEncode(region);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package coterie.cli.monitor;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
@@ -47,22 +48,29 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
 
     @Override
     public void print(ClusterDocument cluster, StandardOutput console) {
-        healthLines().forEach(console::line);
+        JsonNode safety = printHealth(console);
         console.line(
                 "cluster %s, epoch %s, %s partitions"
                         .formatted(cluster.cluster(), cluster.epoch(), cluster.partitions()));
-        new TextTable<>(cluster.members())
-                .column("ID", Member::id)
-                .column("STATE", Member::state)
-                .column("REACHABLE", member -> member.reachable() ? "yes" : "no")
-                .column("VOTER", member -> voterColumn(cluster, member))
-                .column("PARTITIONS", Member::partitions)
-                .column("WEIGHT", Member::weight)
-                .column("ZONE", Member::zone)
-                .column("HTTP", Member::http)
-                .column("PEER", Member::peer)
+        TextTable<Member> members =
+                new TextTable<>(cluster.members())
+                        .column("ID", Member::id)
+                        .column("STATE", Member::state)
+                        .column("REACHABLE", member -> member.reachable() ? "yes" : "no")
+                        .column("VOTER", member -> voterColumn(cluster, member))
+                        .column("PARTITIONS", Member::partitions)
+                        .column("WEIGHT", Member::weight)
+                        .column("ZONE", Member::zone)
+                        .column("HTTP", Member::http)
+                        .column("PEER", Member::peer);
+        boolean hasRegions = cluster.membersByRegion().size() > 1;
+        (hasRegions ? members.column("REGION", Member::region) : members)
                 .lines()
                 .forEach(console::line);
+        if (hasRegions) {
+            console.line("");
+            regionLines(safety.path("regions")).forEach(console::line);
+        }
         warnIfTooFewPartitions(cluster);
         ringChangeLines(cluster).forEach(console::line);
         console.line("");
@@ -84,9 +92,13 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
 
     private static void warnIfTooFewPartitions(ClusterDocument cluster) {
         long owners =
-                cluster.members().stream()
-                        .filter(member -> !member.state().equals("removed"))
-                        .count();
+                cluster.membersByRegion().values().stream()
+                        .mapToLong(members ->
+                                members.stream()
+                                        .filter(member -> !member.state().equals("removed"))
+                                        .count())
+                        .max()
+                        .orElse(0);
         if (owners > 1 && cluster.partitions() < MIN_PARTITIONS_PER_MEMBER * owners) {
             System.err.println(
                     ("warning: %s partitions are too few for %s members to share the load evenly;"
@@ -115,19 +127,41 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
                 earlier, later, Duration.ofNanos(System.nanoTime() - reportedNanos));
     }
 
-    /** Returns the overall health, followed by each cause and its remedy. */
-    private List<String> healthLines() {
+    /** Prints the overall health with each cause and its remedy, and returns its document. */
+    private JsonNode printHealth(StandardOutput console) {
         // Parsed as a JSON tree, because the Safety record's enum would reject a verdict that a
         // newer version has added.
         JsonNode safety;
         try {
             safety = client().getJson("/v1/cluster/safety");
         } catch (UnreachableException | ProblemException e) {
-            return List.of("health: unknown", "  " + e.getMessage());
+            console.line("health: unknown");
+            console.line("  " + e.getMessage());
+            return MissingNode.getInstance();
         }
-        List<String> lines = new ArrayList<>(List.of("health: " + safety.path("verdict").asText()));
-        safety.path("reasons").forEach(reason -> lines.add("  " + reason.path("text").asText()));
-        return lines;
+        console.line("health: " + safety.path("verdict").asText());
+        safety.path("reasons").forEach(reason -> console.line("  " + reason.path("text").asText()));
+        return safety;
+    }
+
+    private static List<String> regionLines(JsonNode regions) {
+        return new TextTable<>(regions.valueStream().toList())
+                .column("REGION", region -> region.path("name").asText())
+                .column(
+                        "REACHABLE",
+                        region -> region.path("reachable") + " of " + region.path("members"))
+                .column("VOTERS", region -> region.path("voters"))
+                .column(
+                        "OLDEST HINT",
+                        region -> PlanText.formatSeconds(region.path("oldestHintSeconds").asLong()))
+                .column(
+                        "OLDEST REPAIR",
+                        region ->
+                                region.path("neverRepaired").asLong() == 0
+                                        ? PlanText.formatSeconds(
+                                                region.path("oldestRepairSeconds").asLong())
+                                        : "not since startup")
+                .lines();
     }
 
     private static String voterColumn(ClusterDocument cluster, Member member) {

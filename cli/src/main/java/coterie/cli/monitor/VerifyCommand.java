@@ -11,10 +11,13 @@ import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.KeyParameters;
 import coterie.client.Coterie;
+import coterie.http.document.ClusterDocument;
 import coterie.verify.Canary;
 import coterie.verify.VerificationResults;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -122,11 +125,34 @@ public final class VerifyCommand implements Subcommand {
                         !withoutStrong,
                         withFeed,
                         withMaps);
+        if (api.hasSeveralRegions()) {
+            api.status()
+                    .membersByRegion()
+                    .forEach((region, regionMembers) ->
+                            addRegion(canary, urlClient, region, regionMembers, List.of(members)));
+        }
         long deadlineNanos = System.nanoTime() + duration.toNanos();
         canary.runLoad(rate, () -> System.nanoTime() - deadlineNanos < 0);
         VerificationResults results = canary.runFinalChecks(convergenceTimeout);
         results.reportLines().forEach(System.out::println);
         return results.hasPassed() ? 0 : 1;
+    }
+
+    private static void addRegion(
+            Canary canary,
+            Coterie urlClient,
+            String region,
+            List<ClusterDocument.Member> members,
+            List<String> usableAddresses) {
+        if (members.stream().anyMatch(member -> member.partitions() > 0)) {
+            String[] addresses =
+                    members.stream()
+                            .map(ClusterDocument.Member::http)
+                            .filter(Objects::nonNull)
+                            .filter(usableAddresses::contains)
+                            .toArray(String[]::new);
+            canary.addRegion(region, addresses.length == 0 ? null : urlClient.at(addresses));
+        }
     }
 
     /**

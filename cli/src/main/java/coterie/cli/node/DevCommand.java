@@ -7,6 +7,8 @@ import coterie.config.FileProblem;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
+import coterie.replication.api.BucketProperties;
+import coterie.ring.Ring;
 import coterie.server.LocalCluster;
 import coterie.server.StartException;
 import coterie.telemetry.Logging;
@@ -17,6 +19,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -51,8 +54,20 @@ public final class DevCommand implements Subcommand {
     @Option(
             names = "--nodes",
             paramLabel = "COUNT",
-            description = "the number of nodes (default: 3)")
+            description = "the number of nodes in each region (default: 3)")
     private int nodes = 3;
+
+    @Option(
+            names = "--regions",
+            paramLabel = "COUNT",
+            description = "the number of regions, 1 to 4: home, east, west, south (default: 1)")
+    private int regions = 1;
+
+    @Option(
+            names = "--wan-delay",
+            paramLabel = "TIME",
+            description = "the round-trip time between regions, up to 200ms (default: 80ms)")
+    private String wanDelay = "80ms";
 
     @Option(
             names = "--http-port",
@@ -74,18 +89,8 @@ public final class DevCommand implements Subcommand {
 
     @Override
     public Integer call() throws StartException, InterruptedException, IOException {
-        if (nodes < 1 || nodes > MAX_NODES) {
-            throw new ParameterException(
-                    command.commandLine(), "--nodes '" + nodes + "' is not from 1 to " + MAX_NODES);
-        }
-        if (httpPort < 0 || httpPort + nodes - 1 > MAX_PORT) {
-            throw new ParameterException(
-                    command.commandLine(),
-                    "--http-port '"
-                            + httpPort
-                            + "' does not leave a port for each node; the highest port is "
-                            + MAX_PORT);
-        }
+        validateSize();
+        Duration roundTrip = parseWanDelay();
         SettingSources sources = options.sources();
         for (Setting setting : List.of(Setting.LOCAL_HOSTS, Setting.DYNAMODB_ECHO_OPTIONS)) {
             if (!sources.has(setting)) {
@@ -103,7 +108,8 @@ public final class DevCommand implements Subcommand {
                             + ", which is deleted on exit");
         }
         LocalCluster cluster =
-                new LocalCluster(nodes, httpPort, directory, settings, NodeRuntime.hostContext());
+                new LocalCluster(
+                        nodes, regions, httpPort, directory, settings, NodeRuntime.hostContext());
         NodeRuntime.ShutdownHook shutdown =
                 new NodeRuntime.ShutdownHook(() -> {
                     cluster.stop();
@@ -117,8 +123,12 @@ public final class DevCommand implements Subcommand {
             shutdown.setStatus(ExitStatus.FAILED);
             throw e;
         }
+        cluster.setRegionDelay(roundTrip);
         Logging.flush();
         System.out.println("ready " + String.join(" ", cluster.urls()));
+        if (regions > 1) {
+            System.out.println(new DevPrompt(cluster).status());
+        }
         System.out.flush();
         if (StandardOutput.isTerminal()) {
             printFirstSteps(cluster.urls());
@@ -128,6 +138,41 @@ public final class DevCommand implements Subcommand {
         prompt.start();
         shutdown.await();
         return 0;
+    }
+
+    private void validateSize() {
+        if (nodes < 1 || nodes > MAX_NODES) {
+            throw new ParameterException(
+                    command.commandLine(), "--nodes '" + nodes + "' is not from 1 to " + MAX_NODES);
+        }
+        if (regions < 1 || regions > Ring.MAX_REGIONS) {
+            throw new ParameterException(
+                    command.commandLine(),
+                    "--regions '" + regions + "' is not from 1 to " + Ring.MAX_REGIONS);
+        }
+        int minNodes = BucketProperties.DEFAULT.n();
+        if (regions > 1 && (nodes < minNodes || nodes * regions > MAX_NODES)) {
+            throw new ParameterException(
+                    command.commandLine(),
+                    "--nodes '%s' is not from %s to %s, as %s regions need"
+                            .formatted(nodes, minNodes, MAX_NODES / regions, regions));
+        }
+        if (httpPort < 0 || httpPort + nodes * regions - 1 > MAX_PORT) {
+            throw new ParameterException(
+                    command.commandLine(),
+                    "--http-port '"
+                            + httpPort
+                            + "' does not leave a port for each node; the highest port is "
+                            + MAX_PORT);
+        }
+    }
+
+    private Duration parseWanDelay() {
+        try {
+            return DevPrompt.parseDelay(wanDelay);
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(command.commandLine(), "--wan-delay " + e.getMessage());
+        }
     }
 
     private static void printFirstSteps(List<String> urls) {

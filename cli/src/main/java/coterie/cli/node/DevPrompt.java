@@ -5,6 +5,8 @@ import coterie.ring.NodeId;
 import coterie.server.LocalCluster;
 import coterie.server.Server;
 import coterie.server.StartException;
+import coterie.text.Quantities;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -13,7 +15,11 @@ import org.jspecify.annotations.Nullable;
 /** Runs the commands that a user types into {@code coterie dev}, except {@code quit}. */
 record DevPrompt(LocalCluster cluster) {
 
-    static final String COMMANDS = "kill NODE, start NODE, partition NODE…, heal, status, quit";
+    static final String COMMANDS =
+            "kill NODE, start NODE, partition NODE|REGION…, heal, delay TIME, status, quit";
+
+    /** The longest round trip between regions that the timeouts allow for. */
+    private static final Duration MAX_DELAY = Duration.ofMillis(200);
 
     /** Returns the text to print. */
     String run(String line) throws InterruptedException {
@@ -30,7 +36,9 @@ record DevPrompt(LocalCluster cluster) {
                         ? kill(nodes.getFirst())
                         : start(nodes.getFirst());
             }
-            case "partition" -> partition(names, nodes);
+            case "partition" -> partition(names);
+            case String word when word.equals("delay") && names.size() == 1 ->
+                    delay(names.getFirst());
             case String word when word.equals("heal") && names.isEmpty() -> heal();
             case String word when word.equals("status") && names.isEmpty() -> status();
             default -> "commands: " + COMMANDS;
@@ -57,13 +65,20 @@ record DevPrompt(LocalCluster cluster) {
         }
     }
 
-    private String partition(List<String> names, List<NodeId> nodes) {
+    private String partition(List<String> names) {
+        List<NodeId> nodes =
+                cluster.nodes().stream()
+                        .filter(id ->
+                                names.contains(id.value()) || names.contains(cluster.regionOf(id)))
+                        .toList();
         List<String> unknown = new ArrayList<>(names);
+        unknown.removeAll(cluster.regions());
         unknown.removeAll(nodes.stream().map(NodeId::value).toList());
         if (!unknown.isEmpty() || nodes.isEmpty()) {
             return (unknown.isEmpty() ? "" : "there is no node " + unknown.getFirst() + "; ")
                     + "name some of the nodes "
-                    + cluster.nodes();
+                    + cluster.nodes()
+                    + (cluster.regions().size() > 1 ? " or regions " + cluster.regions() : "");
         }
         cluster.isolate(Set.copyOf(nodes));
         return describePartition();
@@ -74,6 +89,34 @@ record DevPrompt(LocalCluster cluster) {
                 + String.join(", ", cluster.isolated().stream().map(NodeId::value).toList());
     }
 
+    private String delay(String time) {
+        if (cluster.regions().size() == 1) {
+            return "there is only one region; start with --regions 2";
+        }
+        try {
+            cluster.setRegionDelay(parseDelay(time));
+            return "the round trip between regions takes " + time;
+        } catch (IllegalArgumentException e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+
+    /**
+     * @throws IllegalArgumentException unless the text is a duration within the limit
+     */
+    static Duration parseDelay(String text) {
+        try {
+            Duration delay = text.equals("0") ? Duration.ZERO : Quantities.parseDuration(text);
+            if (delay.compareTo(MAX_DELAY) <= 0) {
+                return delay;
+            }
+        } catch (IllegalArgumentException _) {
+            // It is reported below, with the range.
+        }
+        throw new IllegalArgumentException(
+                "'" + text + "' is not a time from 0ms to " + MAX_DELAY.toMillis() + "ms");
+    }
+
     private String heal() {
         if (cluster.isolated().isEmpty()) {
             return "there is no network partition";
@@ -82,14 +125,18 @@ record DevPrompt(LocalCluster cluster) {
         return "healed";
     }
 
-    private String status() {
+    String status() {
         List<NodeId> nodes = cluster.nodes();
+        TextTable<NodeId> table =
+                new TextTable<>(nodes)
+                        .column("NODE", NodeId::value)
+                        .column("STATE", node -> state(cluster.runningServer(node)))
+                        .column("HTTP", node -> cluster.urls().get(nodes.indexOf(node)));
         List<String> lines =
                 new ArrayList<>(
-                        new TextTable<>(nodes)
-                                .column("NODE", NodeId::value)
-                                .column("STATE", node -> state(cluster.runningServer(node)))
-                                .column("HTTP", node -> cluster.urls().get(nodes.indexOf(node)))
+                        (cluster.regions().size() > 1
+                                        ? table.column("REGION", cluster::regionOf)
+                                        : table)
                                 .lines());
         if (!cluster.isolated().isEmpty()) {
             lines.add(describePartition());

@@ -102,11 +102,16 @@ public final class ExportCommand implements Subcommand {
     private int exportBucket() {
         ApiClient api = client.client();
         KeySpacePath space = strong.keySpace();
+        // A local listing could miss the latest writes of other regions.
+        ApiClient reader =
+                space == KeySpacePath.ORDINARY && api.hasSeveralRegions()
+                        ? api.withHeader("Coterie-Quorum", "strict")
+                        : api;
         AtomicLong listed = new AtomicLong();
         AtomicLong deleted = new AtomicLong();
         try (StandardOutput console = new StandardOutput()) {
             export(
-                    api,
+                    reader,
                     space,
                     pages,
                     readQuorum.quorumForListing(api, space, pages.bucket(), timeout),

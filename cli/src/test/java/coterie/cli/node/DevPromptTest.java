@@ -3,6 +3,7 @@ package coterie.cli.node;
 import static coterie.cli.testkit.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.SettingSources;
 import java.nio.file.Path;
@@ -38,5 +39,17 @@ class DevPromptTest {
                     "n1 reaches all replicas",
                     () -> cluster.run(0, "get", "b", "majority", "--r", "all").status() == 0);
         }
+    }
+
+    @Test
+    void delayAndTheNumberOfRegionsHaveLimits() {
+        assertThat(DevPrompt.parseDelay("0ms")).isZero();
+        assertThat(DevPrompt.parseDelay("200ms")).hasMillis(200);
+        assertThat(CliResult.run("dev", "--wan-delay", "201ms").err())
+                .contains("--wan-delay '201ms' is not a time from 0ms to 200ms");
+        assertThat(CliResult.run("dev", "--regions", "5").err())
+                .contains("--regions '5' is not from 1 to 4");
+        assertThat(CliResult.run("dev", "--regions", "2", "--nodes", "2").err())
+                .contains("--nodes '2' is not from 3 to 32");
     }
 }

@@ -27,13 +27,19 @@ public final class EmbeddedCluster implements AutoCloseable {
 
     public EmbeddedCluster(Path directory, int nodes, SettingSources sources)
             throws StartException, InterruptedException {
+        this(directory, nodes, 1, sources);
+    }
+
+    public EmbeddedCluster(Path directory, int nodesPerRegion, int regions, SettingSources sources)
+            throws StartException, InterruptedException {
         if (!sources.has(Setting.PARTITIONS)) {
             sources.flag(Setting.PARTITIONS, "8");
         }
         cluster =
                 new LocalCluster(
-                        nodes,
-                        NodeUnderTest.freePorts(nodes).getFirst(),
+                        nodesPerRegion,
+                        regions,
+                        NodeUnderTest.freePorts(nodesPerRegion * regions).getFirst(),
                         directory,
                         Settings.from(sources.flag(Setting.STORAGE_SHARDS, "2")),
                         new HostContext(1, "test", fatalErrors::add));

@@ -10,9 +10,14 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 
 /**
  * A TCP proxy in front of a node's peer port, which simulates network partitions. It identifies the
@@ -23,6 +28,7 @@ final class PartitionProxy implements AutoCloseable {
     private final ServerSocket listener;
     private final int targetPort;
     private final Predicate<String> isBlocked;
+    private final ToLongFunction<String> delayNanos;
     private final Map<Socket, String> sockets = new ConcurrentHashMap<>();
 
     /** The bytes of the first frame that precede the length-prefixed cluster id and node id. */
@@ -30,8 +36,10 @@ final class PartitionProxy implements AutoCloseable {
 
     /**
      * @param isBlocked whether the node with the given id is currently blocked
+     * @param delayNanos the one-way delay of the node with the given id, which must not change
      */
-    PartitionProxy(int targetPort, Predicate<String> isBlocked) {
+    PartitionProxy(int targetPort, Predicate<String> isBlocked, ToLongFunction<String> delayNanos) {
+        this.delayNanos = delayNanos;
         this.targetPort = targetPort;
         this.isBlocked = isBlocked;
         try {
@@ -76,8 +84,9 @@ final class PartitionProxy implements AutoCloseable {
                 return;
             }
             consumed.writeTo(outbound.getOutputStream());
-            Thread reverseCopy = Thread.ofVirtual().start(() -> copy(outbound, inbound));
-            copy(inbound, outbound);
+            long delay = delayNanos.applyAsLong(caller);
+            Thread reverseCopy = Thread.ofVirtual().start(() -> copy(outbound, inbound, delay));
+            copy(inbound, outbound, delay);
             reverseCopy.join();
         } catch (IOException e) {
             close(inbound);
@@ -108,18 +117,36 @@ final class PartitionProxy implements AutoCloseable {
         return new String(name, StandardCharsets.UTF_8);
     }
 
-    private static void copy(Socket from, Socket to) {
-        try {
+    private static void copy(Socket from, Socket to, long delay) {
+        // One thread writes, so the bytes keep their order.
+        try (ExecutorService writer =
+                Executors.newSingleThreadExecutor(Thread.ofVirtual().factory())) {
             InputStream in = from.getInputStream();
-            OutputStream out = to.getOutputStream();
             byte[] bytes = new byte[64 * 1024];
             for (int read = in.read(bytes); read >= 0; read = in.read(bytes)) {
-                out.write(bytes, 0, read);
+                if (delay == 0) {
+                    to.getOutputStream().write(bytes, 0, read);
+                } else {
+                    byte[] chunk = Arrays.copyOf(bytes, read);
+                    long dueNanos = System.nanoTime() + delay;
+                    writer.execute(() -> writeAt(dueNanos, chunk, to));
+                }
             }
         } catch (IOException e) {
             close(from);
         } finally {
             close(from);
+            close(to);
+        }
+    }
+
+    private static void writeAt(long dueNanos, byte[] chunk, Socket to) {
+        while (dueNanos - System.nanoTime() > 0) {
+            LockSupport.parkNanos(dueNanos - System.nanoTime());
+        }
+        try {
+            to.getOutputStream().write(chunk);
+        } catch (IOException e) {
             close(to);
         }
     }

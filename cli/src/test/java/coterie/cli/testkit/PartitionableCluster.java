@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -41,6 +42,7 @@ public final class PartitionableCluster implements AutoCloseable {
     private final Map<Integer, String> classPaths = new TreeMap<>();
     private final Map<Integer, List<String>> nodeFlags = new TreeMap<>();
     private volatile int splitIndex;
+    private volatile Duration roundTripToJoiners = Duration.ZERO;
 
     /**
      * @param settings flags for each node
@@ -67,7 +69,9 @@ public final class PartitionableCluster implements AutoCloseable {
                 proxies,
                 to ->
                         new PartitionProxy(
-                                peerPorts.get(to), from -> isPartitioned(nodeIndex(from), to)));
+                                peerPorts.get(to),
+                                from -> isPartitioned(nodeIndex(from), to),
+                                from -> delayNanos(nodeIndex(from), to)));
     }
 
     /**
@@ -94,6 +98,19 @@ public final class PartitionableCluster implements AutoCloseable {
 
     private boolean isPartitioned(int from, int to) {
         return (from < splitIndex) != (to < splitIndex);
+    }
+
+    /**
+     * Puts the nodes that join at a distance from the initial members. Call it before they start.
+     */
+    public void setRoundTripToJoiners(Duration roundTrip) {
+        roundTripToJoiners = roundTrip;
+    }
+
+    private long delayNanos(int from, int to) {
+        return (from < initialMembers) == (to < initialMembers)
+                ? 0
+                : roundTripToJoiners.toNanos() / 2;
     }
 
     public static String id(int node) {

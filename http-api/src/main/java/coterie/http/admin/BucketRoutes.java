@@ -149,6 +149,7 @@ public final class BucketRoutes {
     private void proposeProperties(
             HttpExchange exchange, Command.SetBucket command, long timeoutNanos) {
         VersionGate.requireBucketNameSupport(cluster, command.bucket());
+        VersionGate.requireQuorumSupport(cluster, command.properties().kind());
         if (command.properties().hasTtlOrFeed()) {
             VersionGate.require(
                     cluster,
@@ -213,7 +214,7 @@ public final class BucketRoutes {
                         document,
                         "quorum",
                         defaults.kind(),
-                        List.of(Quorum.Kind.SLOPPY, Quorum.Kind.STRICT));
+                        List.of(Quorum.Kind.SLOPPY, Quorum.Kind.STRICT, Quorum.Kind.LOCAL));
         Conflict conflict =
                 parseChoice(
                         document,

@@ -65,7 +65,9 @@ public record ClusterRoutes(
     private List<ClusterDocument.Member> members(
             Ring ring, Membership membership, MetadataLogView metadataLog) {
         Map<NodeId, Integer> partitionCounts = new TreeMap<>();
-        ring.owners().forEach(owner -> partitionCounts.merge(owner, 1, Integer::sum));
+        ring.ownersByRegion().stream()
+                .flatMap(List::stream)
+                .forEach(owner -> partitionCounts.merge(owner, 1, Integer::sum));
         List<ClusterDocument.Member> members = new ArrayList<>();
         membership
                 .states()
@@ -77,6 +79,7 @@ public record ClusterRoutes(
                                     addresses.http(id),
                                     addresses.peer(id),
                                     member == null ? null : zone(member),
+                                    membership.regionOf(id),
                                     member == null ? null : member.weight(),
                                     Json.enumLabel(state),
                                     metadataLog.voters().contains(id),
@@ -96,18 +99,22 @@ public record ClusterRoutes(
         return usesLocalZone ? addresses.localZone() : member.zone();
     }
 
-    /** Every partition's primaries under the default N. */
-    public void ring(HttpExchange exchange) {
+    /** Every partition's primaries under the default N, in the global list or in one region. */
+    public void ring(HttpExchange exchange, RequestTarget target) {
+        String region = parseRegion(target.parseAllowedParameters(Set.of("region")));
         Topology topology = cluster.topology();
         Ring ring = topology.readRing();
         int n = Math.min(BucketProperties.DEFAULT.n(), cluster.eligibleOwnerCount());
         List<RingDocument.Partition> partitions = new ArrayList<>();
         for (PartitionId partition : ring.partitioner().all()) {
-            List<PreferenceList> preferenceLists = topology.writePreferenceLists(partition, n);
+            List<PreferenceList> preferenceLists =
+                    region == null
+                            ? topology.writePreferenceLists(partition, n)
+                            : topology.localWritePreferenceLists(partition, n, region);
             partitions.add(
                     new RingDocument.Partition(
                             partition.value(),
-                            names(ring.preferenceList(partition, n).primaries()),
+                            names(preferenceLists.getFirst().primaries()),
                             preferenceLists.size() > 1
                                     ? names(preferenceLists.getLast().primaries())
                                     : List.of()));
@@ -119,7 +126,7 @@ public record ClusterRoutes(
     /** Returns the primaries and fallbacks of a key. */
     public void preferenceList(HttpExchange exchange, RequestTarget target) {
         Map<String, byte[]> parameters =
-                target.parseAllowedParameters(Set.of("bucket", "key", "n"));
+                target.parseAllowedParameters(Set.of("bucket", "key", "n", "region"));
         String bucketText = new String(required(parameters, "bucket"), StandardCharsets.UTF_8);
         String bucket = KeyPath.bucket(bucketText, 0, bucketText.length());
         byte[] keyBytes = required(parameters, "key");
@@ -133,10 +140,12 @@ public record ClusterRoutes(
         }
         Ring ring = cluster.ring();
         PartitionId partition = ring.partitioner().of(Key.of(bucket, keyBytes));
+        int n = parseN(cluster, parameters.get("n"), cluster.metadata().bucket(bucket));
+        String region = parseRegion(parameters);
         PreferenceList list =
-                ring.preferenceList(
-                        partition,
-                        parseN(cluster, parameters.get("n"), cluster.metadata().bucket(bucket)));
+                region == null
+                        ? ring.preferenceList(partition, n)
+                        : ring.localPreferenceList(partition, n, region);
         exchange.sendJson(
                 200,
                 new RingDocument.Replicas(
@@ -144,6 +153,20 @@ public record ClusterRoutes(
                         partition.value(),
                         names(list.primaries()),
                         names(list.fallbacks())));
+    }
+
+    private @Nullable String parseRegion(Map<String, byte[]> parameters) {
+        byte[] name = parameters.get("region");
+        if (name == null) {
+            return null;
+        }
+        String region = new String(name, StandardCharsets.UTF_8);
+        Set<String> regions = cluster.metadata().membership().membersByRegion().keySet();
+        if (!regions.contains(region)) {
+            throw RequestRejectedException.badRequest(
+                    "query parameter region is '" + region + "', but must be one of " + regions);
+        }
+        return region;
     }
 
     private static byte[] required(Map<String, byte[]> parameters, String name) {

@@ -118,6 +118,7 @@ public record LocalReports(
                 repairStatus.antiEntropy(),
                 strongKeys.strongStatus(),
                 cluster.membersAwaitedForRollbackCheck().stream().map(NodeId::value).toList(),
-                cluster.clockStatus());
+                cluster.clockStatus(),
+                repairRoutes.regions(repairState));
     }
 }

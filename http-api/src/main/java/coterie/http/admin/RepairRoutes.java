@@ -1,9 +1,11 @@
 package coterie.http.admin;
 
+import coterie.console.RegionStatus;
 import coterie.http.document.HintsDocument;
 import coterie.http.document.HintsDocument.Unverified;
 import coterie.http.document.NodeDocument;
 import coterie.http.edge.HttpExchange;
+import coterie.replication.membership.ClusterChanges;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.ring.NodeId;
@@ -30,12 +32,19 @@ public final class RepairRoutes {
     private final NodeId self;
     private final RepairStatus status;
     private final HintGauges hintGauges;
+    private final RegionMonitor regionMonitor;
     private volatile RepairStatus.RepairState latestState = RepairStatus.RepairState.NONE;
 
-    public RepairRoutes(ClusterView cluster, RepairStatus status, Meters meters) {
+    public RepairRoutes(
+            ClusterView cluster, ClusterChanges changes, RepairStatus status, Meters meters) {
         this.self = cluster.self();
         this.status = status;
         this.hintGauges = new HintGauges(cluster, status, meters);
+        this.regionMonitor = new RegionMonitor(cluster, changes, status, meters);
+    }
+
+    List<RegionStatus> regions(RepairStatus.RepairState state) {
+        return regionMonitor.regions(state);
     }
 
     /**
@@ -112,6 +121,7 @@ public final class RepairRoutes {
                 exchange.runOnEventLoop(() -> {
                     latestState = state;
                     hintGauges.refresh();
+                    regionMonitor.refresh(state);
                     onRefreshed.run();
                 }));
     }

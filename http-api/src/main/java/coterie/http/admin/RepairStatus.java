@@ -2,6 +2,7 @@ package coterie.http.admin;
 
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.PeerRepairStatus;
+import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
 import java.util.List;
@@ -56,6 +57,14 @@ public interface RepairStatus {
          */
         public long neverVerified() {
             return sessions.stream().filter(session -> session.verifiedAtMillis() == 0).count();
+        }
+
+        /** Returns the state of the sessions with these peers. */
+        RepairState limitedTo(List<NodeId> peers) {
+            return new RepairState(
+                    sessions.stream().filter(session -> peers.contains(session.peer())).toList(),
+                    trustedTrees,
+                    untrustedTrees);
         }
 
         /** The oldest verification time among the verified pairs, or 0 if no pair is verified. */

@@ -85,7 +85,7 @@ final class RingPlan {
             int transferCount, Ring ring, int n, NodeId self, List<StorageStatistics> storage) {
         long localPartitions = 0;
         for (PartitionId partition : ring.partitioner().all()) {
-            localPartitions += ring.preferenceList(partition, n).isPrimary(self) ? 1 : 0;
+            localPartitions += ring.replicas(partition).contains(self, n) ? 1 : 0;
         }
         long usedBytes = 0;
         for (StorageStatistics shard : storage) {

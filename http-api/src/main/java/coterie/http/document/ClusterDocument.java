@@ -1,6 +1,10 @@
 package coterie.http.document;
 
 import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,13 +27,26 @@ public record ClusterDocument(
             @Nullable String http,
             @Nullable String peer,
             @Nullable String zone,
+            String region,
             @Nullable Integer weight,
             String state,
             boolean voter,
             boolean reachable,
-            int partitions) {}
+            int partitions) {
+
+        /** Releases before 0.4 report no region. */
+        public Member {
+            region = Objects.requireNonNullElse(region, coterie.ring.Member.HOME_REGION);
+        }
+    }
 
     public record Transfer(int partition, String from, String to, long keysSent, long keysTotal) {}
+
+    /** The members of each region. */
+    public SortedMap<String, List<Member>> membersByRegion() {
+        return members.stream()
+                .collect(Collectors.groupingBy(Member::region, TreeMap::new, Collectors.toList()));
+    }
 
     /** The member with this id, or null. */
     public @Nullable Member member(String id) {

@@ -2,6 +2,7 @@ package coterie.http.edge;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import coterie.replication.api.Quorum;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.metadata.ClusterMetadata;
@@ -21,8 +22,10 @@ import org.jspecify.annotations.Nullable;
  * the request took until its response.
  *
  * @param n the N of the request, or null for the key's default
+ * @param kind the request's kind of quorum, or null for the bucket's
  */
-record RequestExplanation(Key key, @Nullable Integer n, boolean isStrong) {
+record RequestExplanation(
+        Key key, @Nullable Integer n, Quorum.@Nullable Kind kind, boolean isStrong) {
 
     private static final int MAX_FALLBACKS = 9;
 
@@ -37,8 +40,10 @@ record RequestExplanation(Key key, @Nullable Integer n, boolean isStrong) {
                         : metadata.bucket(key.bucket()).n();
         PartitionId partition = ring.partitioner().of(key);
         PreferenceList list =
-                ring.preferenceList(
-                        partition, Math.min(n == null ? defaultN : n, ring.nonStandbyCount()));
+                cluster.preferenceList(
+                        partition,
+                        n == null ? defaultN : n,
+                        kind == null ? metadata.bucket(key.bucket()).kind() : kind);
         Map<String, Object> document = new LinkedHashMap<>();
         document.put("partition", partition.value());
         document.put("primaries", list.primaries().stream().map(NodeId::value).toList());

@@ -1,5 +1,6 @@
 package coterie.http.edge;
 
+import coterie.replication.api.Quorum;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.metadata.Command;
@@ -113,11 +114,13 @@ public final class RequestTelemetry {
      * explanation nor a span needs one.
      *
      * @param n the N of the request, or null for the key's default
+     * @param kind the request's kind of quorum, or null for the bucket's
      */
-    public @Nullable RequestTrace startTrace(Key key, @Nullable Integer n, boolean isStrong) {
+    public @Nullable RequestTrace startTrace(
+            Key key, @Nullable Integer n, Quorum.@Nullable Kind kind, boolean isStrong) {
         String explain = request.getHeader(EXPLAIN);
         if ("true".equals(explain)) {
-            explanation = new RequestExplanation(key, n, isStrong);
+            explanation = new RequestExplanation(key, n, kind, isStrong);
         } else if (explain != null && !explain.equals("false")) {
             throw RequestRejectedException.badRequest(
                     EXPLAIN + " is '" + explain + "', but must be true or false");

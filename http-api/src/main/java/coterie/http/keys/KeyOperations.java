@@ -38,12 +38,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
      */
     RequestHeaders parseOptions(HttpExchange exchange, String bucket, RequestKind kind) {
         StrongKeyHeaders.rejectFencingToken(exchange.headers());
-        RequestHeaders options =
-                RequestHeaders.read(
-                        exchange.headers(),
-                        kind,
-                        cluster.metadata().bucket(bucket),
-                        cluster.eligibleOwnerCount());
+        RequestHeaders options = RequestHeaders.read(exchange.headers(), kind, bucket, cluster);
         if (options.isSession()) {
             exchange.header(RequestHeaders.SESSION, "1");
         }

@@ -99,7 +99,8 @@ public final class KeyRoutes {
                                 context,
                                 options,
                                 timeoutNanos,
-                                exchange.telemetry().startTrace(key, options.n(), false),
+                                exchange.telemetry()
+                                        .startTrace(key, options.n(), options.kind(), false),
                                 outcome -> respondOnLoop(exchange, key, options, outcome)));
     }
 
@@ -312,7 +313,7 @@ public final class KeyRoutes {
                         found.siblings().context(), found.latestWriteMillis()),
                 options,
                 touch.remainingNanos(),
-                exchange.telemetry().startTrace(key, options.n(), false),
+                exchange.telemetry().startTrace(key, options.n(), options.kind(), false),
                 outcome ->
                         exchange.runOnEventLoop(() -> {
                             if (exceedsSiblingLimit(outcome)
@@ -358,7 +359,8 @@ public final class KeyRoutes {
                                 context,
                                 options,
                                 timeoutNanos,
-                                exchange.telemetry().startTrace(key, options.n(), false),
+                                exchange.telemetry()
+                                        .startTrace(key, options.n(), options.kind(), false),
                                 outcome -> {
                                     BodyReader.releaseIfAny(body);
                                     exchange.runOnEventLoop(

@@ -15,7 +15,6 @@ import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
-import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.ClusterView;
 import coterie.ring.Key;
 import coterie.storage.KeyRange;
@@ -62,38 +61,26 @@ public final class ListRoute {
     public void list(HttpExchange exchange, RequestTarget target) {
         String bucket = KeyPath.bucket(target.path());
         RequestHeaders options =
-                RequestHeaders.read(
-                        exchange.headers(),
-                        RequestKind.LISTING,
-                        cluster.metadata().bucket(bucket),
-                        cluster.eligibleOwnerCount());
-        list(
-                exchange,
-                target,
-                bucket,
-                options.requiredReplicas(),
-                options.timeoutNanos(),
-                store::list,
-                store::range);
+                RequestHeaders.read(exchange.headers(), RequestKind.LISTING, bucket, cluster);
+        list(exchange, target, bucket, options, store::list, store::range);
     }
 
     /**
      * Responds with a page of a listing or of a range read.
      *
-     * @param r how many replicas must respond, or null if the client did not or cannot choose
+     * @param options the R, the kind of quorum and the timeout
      */
     public void list(
             HttpExchange exchange,
             RequestTarget target,
             String bucket,
-            @Nullable ReplicaCount r,
-            long timeoutNanos,
+            RequestHeaders options,
             BiConsumer<ListRequest, Consumer<ListOutcome>> listKeys,
             BiConsumer<RangeRequest, Consumer<RangeOutcome>> readRange) {
         Map<String, byte[]> parameters = target.parseAllowedParameters(PARAMETERS);
         KeyRange range = RangeQuery.parse(bucket, parameters, cluster.ring().partitioner());
         if (range == null) {
-            ListRequest request = parseListRequest(parameters, bucket, r, timeoutNanos);
+            ListRequest request = parseListRequest(parameters, bucket, options);
             addCoordinatorHeaders(exchange);
             listKeys.accept(
                     request, outcome -> exchange.runOnEventLoop(() -> respond(exchange, outcome)));
@@ -106,11 +93,12 @@ public final class ListRoute {
                             range,
                             Math.min(maxKeys, limit),
                             RangeRequest.MAX_BYTES,
-                            r,
-                            timeoutNanos);
+                            options.requiredReplicas(),
+                            options.kind(),
+                            options.timeoutNanos());
             admission.admit(
                     exchange,
-                    timeoutNanos,
+                    options.timeoutNanos(),
                     null,
                     remainingNanos ->
                             readRange.accept(
@@ -147,10 +135,7 @@ public final class ListRoute {
 
     /** The page that the query parameters select. */
     ListRequest parseListRequest(
-            Map<String, byte[]> parameters,
-            String bucket,
-            @Nullable ReplicaCount r,
-            long timeoutNanos) {
+            Map<String, byte[]> parameters, String bucket, RequestHeaders options) {
         byte[] prefix = parseKeyParameter(parameters, "prefix");
         return new ListRequest(
                 bucket,
@@ -159,8 +144,9 @@ public final class ListRoute {
                 Math.min(
                         maxKeys,
                         parseLimit(parameters.get("limit"), DEFAULT_LIMIT, ListRequest.MAX_LIMIT)),
-                r,
-                timeoutNanos);
+                options.requiredReplicas(),
+                options.kind(),
+                options.timeoutNanos());
     }
 
     static byte @Nullable [] parseKeyParameter(Map<String, byte[]> parameters, String name) {

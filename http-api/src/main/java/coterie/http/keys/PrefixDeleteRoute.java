@@ -2,7 +2,6 @@ package coterie.http.keys;
 
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.ApiOperation;
-import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.KeyPath;
 import coterie.http.edge.PercentEncoding;
@@ -60,8 +59,7 @@ public record PrefixDeleteRoute(
 
         deletePage(
                 exchange,
-                parseListRequest(
-                        target, bucket, readOptions.requiredReplicas(), readOptions.timeoutNanos()),
+                parseListRequest(target, bucket, readOptions),
                 keyOperations.store()::list,
                 ApiOperation.DELETE,
                 (key, timeoutNanos, listener) ->
@@ -95,8 +93,7 @@ public record PrefixDeleteRoute(
         RequestHeaders.rejectSingleKeyHeaders(exchange.headers(), "a delete of many keys");
         deletePage(
                 exchange,
-                parseListRequest(
-                        target, bucket, null, HeaderValues.timeoutNanos(exchange.headers())),
+                parseListRequest(target, bucket, RequestHeaders.timeoutOnly(exchange.headers())),
                 strongKeys::listStrong,
                 ApiOperation.STRONG_DELETE,
                 this::deleteStrongKey);
@@ -140,9 +137,9 @@ public record PrefixDeleteRoute(
     }
 
     private ListRequest parseListRequest(
-            RequestTarget target, String bucket, @Nullable ReplicaCount r, long timeoutNanos) {
+            RequestTarget target, String bucket, RequestHeaders options) {
         Map<String, byte[]> parameters = target.parseAllowedParameters(PARAMETERS);
-        ListRequest page = listRoute.parseListRequest(parameters, bucket, r, timeoutNanos);
+        ListRequest page = listRoute.parseListRequest(parameters, bucket, options);
         if (!RangeQuery.parseBooleanParameter(parameters, "all") && page.prefix().length == 0) {
             throw RequestRejectedException.badRequest(
                     "the prefix is empty: give a prefix, or all=true to delete every key of '"

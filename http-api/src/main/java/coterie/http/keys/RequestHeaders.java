@@ -1,11 +1,14 @@
 package coterie.http.keys;
 
 import coterie.http.edge.HeaderValues;
+import coterie.http.edge.Json;
 import coterie.http.edge.Problem;
 import coterie.http.edge.RequestRejectedException;
+import coterie.http.edge.VersionGate;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
+import coterie.replication.membership.ClusterView;
 import coterie.storage.StoredRecord;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpHeaders;
@@ -42,9 +45,23 @@ public record RequestHeaders(
      * Parses and validates the headers.
      *
      * @param kind determines which headers apply
+     * @throws RequestRejectedException if a header is invalid
+     */
+    static RequestHeaders read(
+            MultiMap headers, RequestKind kind, String bucket, ClusterView cluster) {
+        RequestHeaders options =
+                read(
+                        headers,
+                        kind,
+                        cluster.metadata().bucket(bucket),
+                        cluster.eligibleOwnerCount());
+        VersionGate.requireQuorumSupport(cluster, options.kind());
+        return options;
+    }
+
+    /**
      * @param properties the bucket's properties
      * @param members the number of members that can own partitions
-     * @throws RequestRejectedException if a header is invalid
      */
     static RequestHeaders read(
             MultiMap headers, RequestKind kind, BucketProperties properties, int members) {
@@ -68,6 +85,11 @@ public record RequestHeaders(
                         HeaderValues.singleValue(headers, CONTEXT),
                         HeaderValues.timeoutNanos(headers));
         return isSession ? options.withSessionQuorum(kind, properties, members) : options;
+    }
+
+    /** The options of a request for strong keys, which chooses only its timeout. */
+    static RequestHeaders timeoutOnly(MultiMap headers) {
+        return new RequestHeaders(null, null, null, null, HeaderValues.timeoutNanos(headers));
     }
 
     private static int maxN(int members) {
@@ -118,8 +140,8 @@ public record RequestHeaders(
         String violation;
         if (n != null) {
             violation = N + " is " + n;
-        } else if (kind == Quorum.Kind.SLOPPY) {
-            violation = QUORUM + " is 'sloppy'";
+        } else if (kind != null && kind.usesLocalList()) {
+            violation = QUORUM + " is '" + Json.enumLabel(kind) + "'";
         } else if (requestedCount < majority) {
             violation = (isWrite ? W : R) + " is " + requestedCount;
         } else {
@@ -158,7 +180,8 @@ public record RequestHeaders(
             case null -> null;
             case "strict" -> Quorum.Kind.STRICT;
             case "sloppy" -> Quorum.Kind.SLOPPY;
-            default -> throw HeaderValues.invalidValue(QUORUM, text, "strict or sloppy");
+            case "local" -> Quorum.Kind.LOCAL;
+            default -> throw HeaderValues.invalidValue(QUORUM, text, "strict, local or sloppy");
         };
     }
 

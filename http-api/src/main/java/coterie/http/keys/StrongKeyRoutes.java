@@ -11,6 +11,7 @@ import coterie.http.edge.RequestMeter;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.api.Failure;
+import coterie.replication.api.Quorum;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
@@ -202,13 +203,17 @@ public final class StrongKeyRoutes {
         String bucket = KeyPath.bucket(target.path());
         StrongKeyHeaders.rejectOrdinaryKeyHeaders(exchange.headers());
         StrongKeyHeaders.rejectFencingToken(exchange.headers());
-        long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
         listRoute.list(
-                exchange, target, bucket, null, timeoutNanos, keys::listStrong, keys::rangeStrong);
+                exchange,
+                target,
+                bucket,
+                RequestHeaders.timeoutOnly(exchange.headers()),
+                keys::listStrong,
+                keys::rangeStrong);
     }
 
     private static @Nullable RequestTrace trace(HttpExchange exchange, Key key) {
-        return exchange.telemetry().startTrace(key, null, true);
+        return exchange.telemetry().startTrace(key, null, Quorum.Kind.STRICT, true);
     }
 
     private static Key key(HttpExchange exchange, RequestTarget target) {

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param limit the maximum number of keys, 1 to {@link #MAX_LIMIT}
  * @param r how many replicas of each key must respond, capped at their number; null if any one is
  *     enough, even a stale one
+ * @param kind selects the preference list if there are several regions; null for the bucket's
  * @param timeoutNanos the timeout
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -20,6 +21,7 @@ public record ListRequest(
         byte @Nullable [] after,
         int limit,
         @Nullable ReplicaCount r,
+        Quorum.@Nullable Kind kind,
         long timeoutNanos) {
 
     /** The maximum number of keys in one response. */
@@ -28,6 +30,6 @@ public record ListRequest(
     /** Creates a request that any single replica may serve. */
     public ListRequest(
             String bucket, byte[] prefix, byte @Nullable [] after, int limit, long timeoutNanos) {
-        this(bucket, prefix, after, limit, null, timeoutNanos);
+        this(bucket, prefix, after, limit, null, null, timeoutNanos);
     }
 }

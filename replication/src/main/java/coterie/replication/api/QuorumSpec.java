@@ -104,10 +104,13 @@ public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, Replicatio
      * The quorum for listing a bucket. Only primaries count, because hints are not listed.
      *
      * @param r the number of replies needed, which is capped at N
+     * @param kind selects the preference list
      */
-    public static QuorumSpec ofListing(BucketProperties bucket, ReplicaCount r) {
-        Quorum.Kind kind = bucket.kind().usesLocalList() ? Quorum.Kind.LOCAL : Quorum.Kind.STRICT;
-        return new QuorumSpec(bucket.n(), capAtN(r, bucket.n()), kind);
+    public static QuorumSpec ofListing(BucketProperties bucket, ReplicaCount r, Quorum.Kind kind) {
+        return new QuorumSpec(
+                bucket.n(),
+                capAtN(r, bucket.n()),
+                kind.usesLocalList() ? Quorum.Kind.LOCAL : Quorum.Kind.STRICT);
     }
 
     /** Computes the concrete N and required count for a cluster of this size. */

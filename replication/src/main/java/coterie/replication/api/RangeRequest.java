@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxBytes the page ends with the key whose value reaches this total, 1 to {@value
  *     #MAX_BYTES}
  * @param r how many primaries must respond, or null for the bucket's; ignored for strong keys
+ * @param kind selects the preference list if there are several regions; null for the bucket's
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record RangeRequest(
@@ -27,6 +28,7 @@ public record RangeRequest(
         int limit,
         int maxBytes,
         @Nullable ReplicaCount r,
+        Quorum.@Nullable Kind kind,
         long timeoutNanos) {
 
     public static final int MAX_LIMIT = 1_000;
@@ -46,11 +48,22 @@ public record RangeRequest(
         }
     }
 
+    /** Creates a request with the bucket's kind of quorum. */
     public RangeRequest(
             KeyRange keyRange,
             int limit,
             int maxBytes,
             @Nullable ReplicaCount r,
+            long timeoutNanos) {
+        this(keyRange, limit, maxBytes, r, null, timeoutNanos);
+    }
+
+    public RangeRequest(
+            KeyRange keyRange,
+            int limit,
+            int maxBytes,
+            @Nullable ReplicaCount r,
+            Quorum.@Nullable Kind kind,
             long timeoutNanos) {
         this(
                 keyRange.bucket(),
@@ -62,6 +75,7 @@ public record RangeRequest(
                 limit,
                 maxBytes,
                 r,
+                kind,
                 timeoutNanos);
     }
 
@@ -71,10 +85,10 @@ public record RangeRequest(
 
     /** The request for the page that follows {@link RangeOutcome.Page#next}. */
     public RangeRequest after(byte[] next) {
-        return new RangeRequest(keyRange().after(next), limit, maxBytes, r, timeoutNanos);
+        return new RangeRequest(keyRange().after(next), limit, maxBytes, r, kind, timeoutNanos);
     }
 
     public RangeRequest withTimeout(long nanos) {
-        return new RangeRequest(keyRange(), limit, maxBytes, r, nanos);
+        return new RangeRequest(keyRange(), limit, maxBytes, r, kind, nanos);
     }
 }

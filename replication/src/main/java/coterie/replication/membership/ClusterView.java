@@ -1,10 +1,13 @@
 package coterie.replication.membership;
 
+import coterie.replication.api.Quorum;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.PreferenceList;
 import coterie.ring.Ring;
 import coterie.ring.Topology;
 import coterie.storage.version.Value;
@@ -26,6 +29,13 @@ public interface ClusterView {
     /** The ring that this node's reads use. */
     default Ring ring() {
         return topology().readRing();
+    }
+
+    /** Returns the list in which a request of this kind counts its quorum on this node. */
+    default PreferenceList preferenceList(PartitionId partition, int n, Quorum.Kind kind) {
+        return kind.usesLocalList()
+                ? ring().localPreferenceList(partition, n, metadata().membership().regionOf(self()))
+                : ring().preferenceList(partition, n);
     }
 
     /** How many members may hold partitions, which limits N. */

@@ -22,8 +22,14 @@ import coterie.storage.binary.Output;
  */
 public final class JoinCodec {
 
-    /** The encoding's version. Any other version is rejected. */
+    /** The encoding's version. */
     static final int FORMAT = 1;
+
+    /**
+     * Marks a request to join outside the home region. Releases before 0.4 reject it, where they
+     * would ignore an appended region and add the node to the wrong one.
+     */
+    private static final int REGION_FORMAT = 2;
 
     /** The length at which a rejection's explanation is truncated. */
     static final int MAX_DETAIL_LENGTH = 1_000;
@@ -41,7 +47,7 @@ public final class JoinCodec {
 
     public static byte[] encode(JoinRequest request) {
         Output out = new Output();
-        out.u8(FORMAT);
+        out.u8(request.member().isInHomeRegion() ? FORMAT : REGION_FORMAT);
         out.text(request.member().id().value());
         out.text(request.member().zone());
         out.varint(request.member().weight());
@@ -56,6 +62,9 @@ public final class JoinCodec {
         out.u8(request.formats().command());
         out.u8(request.formats().log());
         out.u8(request.newestMetadataFormat());
+        if (request.namesRegion()) {
+            out.text(request.member().region());
+        }
         return out.toBytes();
     }
 
@@ -66,24 +75,26 @@ public final class JoinCodec {
      */
     public static JoinRequest decodeRequest(byte[] bytes) throws MalformedException {
         Input in = new Input(bytes);
-        checkFormat("join request", in.u8());
+        checkFormat("join request", in.u8(), REGION_FORMAT);
         try {
             NodeId id = new NodeId(in.text());
             String zone = in.text();
             int weight = Math.clamp(in.varint(), -1, Integer.MAX_VALUE);
-            Member member = new Member(id, zone, weight);
             HostPort peer = HostPort.parse(in.text());
             String http = in.text();
             String replaces = in.text();
             String cluster = in.text();
             JoinRequest.Formats formats = new JoinRequest.Formats(in.u8(), in.u8(), in.u8());
+            int newestMetadataFormat = in.remaining() == 0 ? formats.state() : in.u8();
+            String region = in.remaining() == 0 ? "" : in.text();
             return new JoinRequest(
-                    member,
+                    new Member(id, zone, weight, region.isEmpty() ? Member.HOME_REGION : region),
                     new MemberAddress(peer, http.isEmpty() ? null : HostPort.parse(http)),
                     replaces.isEmpty() ? null : new NodeId(replaces),
                     cluster.isEmpty() ? null : new ClusterId(cluster),
                     formats,
-                    in.remaining() == 0 ? formats.state() : in.u8());
+                    newestMetadataFormat,
+                    !region.isEmpty());
         } catch (IllegalArgumentException e) {
             throw new MalformedException(String.valueOf(e.getMessage()));
         }
@@ -115,7 +126,7 @@ public final class JoinCodec {
      */
     public static JoinResponse decodeResponse(byte[] bytes) throws MalformedException {
         Input in = new Input(bytes);
-        checkFormat("join response", in.u8());
+        checkFormat("join response", in.u8(), FORMAT);
         int kind = in.u8();
         return switch (kind) {
             case JOINED -> decodeJoined(in);
@@ -138,15 +149,16 @@ public final class JoinCodec {
         return new Joined(cluster, log);
     }
 
-    private static void checkFormat(String messageName, int format) throws MalformedException {
-        if (format != FORMAT) {
+    private static void checkFormat(String messageName, int format, int newest)
+            throws MalformedException {
+        if (format < FORMAT || format > newest) {
             throw new MalformedException(
                     "a "
                             + messageName
                             + " of format "
                             + format
                             + "; this version supports "
-                            + FORMAT);
+                            + newest);
         }
     }
 }

@@ -1,13 +1,16 @@
 package coterie.replication.membership;
 
 import coterie.consensus.Snapshot;
+import coterie.replication.api.Failure;
 import coterie.replication.membership.JoinResponse.Reason;
 import coterie.replication.membership.JoinResponse.Rejected;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.ring.ClusterId;
+import coterie.ring.Member;
 import coterie.ring.MemberState;
 import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
@@ -15,6 +18,7 @@ import coterie.ring.RingChange;
 import coterie.ring.RingChangeResult;
 import coterie.storage.binary.MalformedException;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -189,6 +193,10 @@ public final class JoinHandler {
             return new Rejected(
                     Reason.ID_USED_BEFORE, id + " was a member before; ids cannot be reused");
         }
+        Rejected wrongRegion = checkRegion(request, metadata);
+        if (wrongRegion != null) {
+            return wrongRegion;
+        }
         if (state != null) {
             return registeredAddress != null && request.hasSamePeerAddress(registeredAddress)
                     ? null
@@ -203,6 +211,31 @@ public final class JoinHandler {
         }
         Rejected addressConflict = checkAddressIsFree(request, metadata);
         return addressConflict != null ? addressConflict : checkNoChangeInProgress(metadata);
+    }
+
+    private static @Nullable Rejected checkRegion(JoinRequest request, ClusterMetadata metadata) {
+        Member joining = request.member();
+        Member existing = metadata.membership().member(joining.id());
+        if (existing != null) {
+            return !request.namesRegion() || existing.region().equals(joining.region())
+                    ? null
+                    : new Rejected(
+                            Reason.REJECTED,
+                            "%s is a member of the region %s, and cannot move to %s"
+                                    .formatted(joining.id(), existing.region(), joining.region()));
+        }
+        Set<String> regions = metadata.membership().membersByRegion().keySet();
+        if (!request.namesRegion() && !regions.equals(Set.of(Member.HOME_REGION))) {
+            return new Rejected(
+                    Reason.REJECTED,
+                    "%s needs --region, because the cluster has the regions %s"
+                            .formatted(joining.id(), regions));
+        }
+        return joining.isInHomeRegion() || metadata.supports(ClusterVersion.V0_4)
+                ? null
+                : new Rejected(
+                        Reason.NOT_COMMITTED,
+                        Failure.NotReady.untilUpgrade("the region " + joining.region()).reason());
     }
 
     private static @Nullable Rejected checkAddressIsFree(

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param formats the formats that it can read
  * @param newestMetadataFormat the newest metadata format that it can read, which may be newer than
  *     the one in {@code formats}
+ * @param namesRegion whether the operator has named the member's region
  */
 public record JoinRequest(
         Member member,
@@ -25,7 +26,8 @@ public record JoinRequest(
         @Nullable NodeId replaces,
         @Nullable ClusterId cluster,
         Formats formats,
-        int newestMetadataFormat) {
+        int newestMetadataFormat,
+        boolean namesRegion) {
 
     /** Creates the request of a node that runs this build. */
     public JoinRequest(
@@ -34,7 +36,14 @@ public record JoinRequest(
             @Nullable NodeId replaces,
             @Nullable ClusterId cluster,
             Formats formats) {
-        this(member, address, replaces, cluster, formats, ClusterVersion.LATEST.metadataFormat());
+        this(
+                member,
+                address,
+                replaces,
+                cluster,
+                formats,
+                ClusterVersion.LATEST.metadataFormat(),
+                !member.isInHomeRegion());
     }
 
     /**

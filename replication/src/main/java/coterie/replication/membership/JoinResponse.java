@@ -39,7 +39,10 @@ public sealed interface JoinResponse {
         ADDRESS_IN_USE(6),
         /** Another ring change is in progress. The request can be retried afterwards. */
         CHANGE_IN_PROGRESS(7),
-        /** A majority of the voters did not commit the join in time. The request can be retried. */
+        /**
+         * A majority of the voters did not commit the join in time, or an upgrade is not final yet.
+         * The request can be retried.
+         */
         NOT_COMMITTED(8),
         /** The ring change is invalid, for example because the node to replace is not a member. */
         REJECTED(9);

@@ -3,14 +3,12 @@ package coterie.replication.membership;
 import coterie.replication.shard.ClusterClock;
 import coterie.replication.shard.ClusterClock.Reading;
 import coterie.replication.shard.Environment;
-import coterie.replication.transport.message.ClockMessage.ClockReading;
-import coterie.replication.transport.message.ClockMessage.ReadClock;
-import coterie.ring.Member;
+import coterie.replication.transport.message.NodeMessage.ClockMessage.ClockReading;
+import coterie.replication.transport.message.NodeMessage.ClockMessage.ReadClock;
 import coterie.ring.MemberState;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.storage.version.Value;
-import java.util.Objects;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
@@ -70,14 +68,9 @@ final class RegionClock {
     }
 
     private SortedMap<NodeId, MemberState> membersOfOwnRegion(Membership membership) {
-        Member own = membership.member(self);
+        String region = membership.regionOf(self);
         SortedMap<NodeId, MemberState> members = membership.states();
-        members.keySet()
-                .removeIf(member ->
-                        own == null
-                                || !Objects.requireNonNull(membership.member(member))
-                                        .region()
-                                        .equals(own.region()));
+        members.keySet().removeIf(member -> !membership.regionOf(member).equals(region));
         return members;
     }
 

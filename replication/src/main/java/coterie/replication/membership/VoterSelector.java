@@ -204,8 +204,7 @@ final class VoterSelector {
     }
 
     private String region(NodeId node) {
-        Member member = membership.member(node);
-        return member == null ? Member.HOME_REGION : member.region();
+        return membership.regionOf(node);
     }
 
     private String zone(NodeId node) {

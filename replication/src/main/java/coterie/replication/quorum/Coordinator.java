@@ -473,10 +473,12 @@ public final class Coordinator {
     }
 
     public void list(ListRequest request, Consumer<ListOutcome> listener) {
+        BucketProperties bucket = shard.rings().bucketProperties(request.bucket());
         QuorumSpec quorum =
                 QuorumSpec.ofListing(
-                        shard.rings().bucketProperties(request.bucket()),
-                        request.r() == null ? ReplicaCount.Symbolic.ONE : request.r());
+                        bucket,
+                        request.r() == null ? ReplicaCount.Symbolic.ONE : request.r(),
+                        listingKind(request.kind(), bucket));
         if (shard.requestLimiter().admitOrReject(listener)) {
             OrdinaryKeyListingSource source =
                     new OrdinaryKeyListingSource(shard, quorum, request.r() != null);
@@ -491,12 +493,14 @@ public final class Coordinator {
 
     public void range(RangeRequest request, Consumer<RangeOutcome> listener) {
         BucketProperties bucket = shard.rings().bucketProperties(request.bucket());
+        Quorum.Kind kind = listingKind(request.kind(), bucket);
         QuorumSpec quorum =
-                QuorumSpec.ofListing(bucket, request.r() == null ? bucket.r() : request.r());
+                QuorumSpec.ofListing(bucket, request.r() == null ? bucket.r() : request.r(), kind);
         if (quorum.resolve(shard.placement().listSize(quorum.kind())).isStrictMajority()) {
             quorum = quorum.withEarlierN(bucket.earlierN());
         }
-        OrdinaryKeyRangeSource source = new OrdinaryKeyRangeSource(shard, replica, bucket, quorum);
+        OrdinaryKeyRangeSource source =
+                new OrdinaryKeyRangeSource(shard, replica, bucket, quorum, kind);
         if ((!source.needsLease() || checkLease(quorum, listener))
                 && shard.requestLimiter().admitOrReject(listener)) {
             new RangeOperation(
@@ -506,6 +510,13 @@ public final class Coordinator {
                             shard.requestLimiter().releaseOnCompletion(listener))
                     .start();
         }
+    }
+
+    /** A listing counts only primaries, so with one region the requested kind has no effect. */
+    private Quorum.Kind listingKind(Quorum.@Nullable Kind requested, BucketProperties bucket) {
+        return requested != null && shard.rings().topology().hasSeveralRegions()
+                ? requested
+                : bucket.kind();
     }
 
     private static Failure.InvalidQuorum invalidQuorum(

@@ -3,6 +3,7 @@ package coterie.replication.quorum;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
+import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.RangeOutcome;
@@ -21,9 +22,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The rules for range reads of ordinary keys, which are those of a {@link ReadOperation} without
  * fallbacks.
+ *
+ * @param kind the kind that the request or bucket names, which decides whether a lease is needed
  */
 record OrdinaryKeyRangeSource(
-        ShardContext shard, Replica replica, BucketProperties bucket, QuorumSpec quorum)
+        ShardContext shard,
+        Replica replica,
+        BucketProperties bucket,
+        QuorumSpec quorum,
+        Quorum.Kind kind)
         implements RangeSource {
 
     @Override
@@ -33,7 +40,7 @@ record OrdinaryKeyRangeSource(
 
     @Override
     public boolean needsLease() {
-        return shard.placement().needsLease(bucket.kind());
+        return shard.placement().needsLease(kind);
     }
 
     @Override
@@ -65,8 +72,7 @@ record OrdinaryKeyRangeSource(
             long timeoutNanos,
             Consumer<RangeOutcome.Entry> onEntry,
             Consumer<Failure> onFailure) {
-        GetRequest request =
-                new GetRequest(key, null, null, quorum.count(), bucket.kind(), timeoutNanos);
+        GetRequest request = new GetRequest(key, null, null, quorum.count(), kind, timeoutNanos);
         Consumer<ReadOutcome> listener =
                 outcome -> {
                     switch (outcome) {

@@ -22,7 +22,7 @@ final class KeyRepairBatch {
     private final NodeId peer;
     private final Deque<Key> waiting;
     private final Consumer<KeyRepairBatch> listener;
-    private final SendWindow inFlight = new SendWindow(MAX_IN_FLIGHT);
+    private final SendWindow inFlight;
 
     /**
      * The estimated size of the next record, since a peer's listings contain no sizes. It rises
@@ -47,8 +47,19 @@ final class KeyRepairBatch {
             Consumer<KeyRepairBatch> listener) {
         this.repairContext = repairContext;
         this.peer = peer;
+        this.inFlight = SendWindow.toPeer(repairContext.shard(), peer, MAX_IN_FLIGHT);
         this.waiting = new ArrayDeque<>(keys);
         this.listener = listener;
+    }
+
+    /**
+     * Continues with the size estimate of the previous batch if the peer is in another region,
+     * because learning it again would take ten long round trips.
+     */
+    void continueFrom(KeyRepairBatch previous) {
+        if (repairContext.shard().placement().isInOtherRegion(peer)) {
+            expectedBytes = previous.expectedBytes;
+        }
     }
 
     /** The number of keys that differed and were merged. */

@@ -34,6 +34,9 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
      */
     static final int MAX_DIFFERING_KEYS = 256;
 
+    /** The limit for a peer in another region, where each batch costs several long round trips. */
+    private static final int MAX_DISTANT_DIFFERING_KEYS = 1_024;
+
     /**
      * The comparison also stops after this time, because a long range would time out on a small
      * budget.
@@ -50,6 +53,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
     private final ComparisonScope scope;
     private final HashRange range;
     private final long startedNanos;
+    private final int maxDifferingKeys;
     private final Deque<Version> localVersions = new ArrayDeque<>();
     private final Deque<Version> peerVersions = new ArrayDeque<>();
     private final List<Key> differingKeys = new ArrayList<>();
@@ -86,6 +90,10 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
         this.lostWritesTracker = repairContext.lostWritesTracker();
         this.commonRecords = commonRecords;
         this.scope = scope;
+        this.maxDifferingKeys =
+                shard().placement().isInOtherRegion(commonRecords.peer())
+                        ? MAX_DISTANT_DIFFERING_KEYS
+                        : MAX_DIFFERING_KEYS;
         this.localResumeAfter = scope.after();
         this.peerResumeAfter = scope.after();
         this.lastComparedKey = scope.after();
@@ -258,7 +266,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
                 finish(new Compared(differingKeys, upTo));
                 return;
             }
-            if (differingKeys.size() == MAX_DIFFERING_KEYS) {
+            if (differingKeys.size() == maxDifferingKeys) {
                 finish(new Compared(differingKeys, lastComparedKey));
                 return;
             }

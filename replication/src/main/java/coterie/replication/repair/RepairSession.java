@@ -68,6 +68,7 @@ public final class RepairSession {
     private final Deque<ComparisonScope> pendingScopes = new ArrayDeque<>();
     private final List<DifferingKeySearch> searchesAwaitingRepair = new ArrayList<>();
     private List<DifferingKeySearch> searchesInRepair = List.of();
+    private @Nullable KeyRepairBatch previousBatch;
     private int searchesInProgress;
     private boolean isStartingSearches;
     private boolean areSearchesFinished;
@@ -352,8 +353,14 @@ public final class RepairSession {
                     searchesInRepair.stream()
                             .flatMap(search -> search.currentBatch().stream())
                             .toList();
-            new KeyRepairBatch(repairContext, commonRecords.peer(), keys, this::onBatchRepaired)
-                    .start();
+            KeyRepairBatch batch =
+                    new KeyRepairBatch(
+                            repairContext, commonRecords.peer(), keys, this::onBatchRepaired);
+            if (previousBatch != null) {
+                batch.continueFrom(previousBatch);
+            }
+            previousBatch = batch;
+            batch.start();
         }
     }
 

@@ -114,7 +114,11 @@ final class TransferSource {
 
     private void scan(NodeId from, RepairRequest.FetchRecords fetch) {
         int bytes =
-                Math.clamp(shard.budget().maxTransferPageBytes(), 1, RepairRequest.MAX_PAGE_BYTES);
+                Math.clamp(
+                        shard.budget()
+                                .maxTransferPageBytes(shard.placement().isInOtherRegion(from)),
+                        1,
+                        RepairRequest.MAX_PAGE_BYTES);
         Scan scan = new Scan(fetch.partition(), fetch.after(), RepairRequest.MAX_RECORDS, bytes);
         shard.engine()
                 .scan(

@@ -220,10 +220,10 @@ public final class BackgroundBudget {
     }
 
     /** The size limit of a page of records for a new or empty replica. */
-    public long maxTransferPageBytes() {
+    public long maxTransferPageBytes(boolean isDistant) {
         long affordable = (long) bytesPerSecond / TRANSFER_PAGES_PER_SECOND;
-        // Small pages could keep a slow link below the rate that the operator has set.
-        return isShardBusy && !hasFixedRate
+        // Small pages would keep a slow link below a fixed rate, and a distant one below any rate.
+        return isShardBusy && !hasFixedRate && !isDistant
                 ? Math.min(affordable, BUSY_TRANSFER_PAGE_BYTES)
                 : affordable;
     }

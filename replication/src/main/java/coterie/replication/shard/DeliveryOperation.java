@@ -25,12 +25,18 @@ public abstract class DeliveryOperation<T> extends Operation<T> {
     private static final UpdateOutcome OVERLOADED =
             new UpdateOutcome.Rejected(UpdateOutcome.Cause.OVERLOADED);
 
-    private final SendWindow window = new SendWindow(MAX_IN_FLIGHT);
+    private final SendWindow window;
     private boolean isPaused;
     private int locallyChangedRecords;
 
     protected DeliveryOperation(ShardContext shard, long timeoutNanos, Consumer<T> listener) {
+        this(shard, new SendWindow(MAX_IN_FLIGHT), timeoutNanos, listener);
+    }
+
+    protected DeliveryOperation(
+            ShardContext shard, SendWindow window, long timeoutNanos, Consumer<T> listener) {
         super(shard, timeoutNanos, listener);
+        this.window = window;
     }
 
     /**

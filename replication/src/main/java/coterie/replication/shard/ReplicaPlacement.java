@@ -29,8 +29,7 @@ public final class ReplicaPlacement {
     ReplicaPlacement(NodeId self, Rings rings) {
         this.self = self;
         this.rings = rings;
-        Member member = rings.metadata().membership().member(self);
-        this.region = member == null ? Member.HOME_REGION : member.region();
+        this.region = rings.metadata().membership().regionOf(self);
     }
 
     /** Returns the list in which a read counts its quorum. */

@@ -5,6 +5,9 @@ import coterie.storage.binary.Output;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.ReferenceCountUtil;
 import io.vertx.core.internal.net.NetSocketInternal;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +35,10 @@ final class Outbox {
     private final int localFrameLimitBytes;
     private final int limitBytes;
     private final TransportCounters counters;
+    private final LongSupplier delayNanos;
+
+    /** The batches that a {@link SimulatedNetwork} holds back. They count as in flight. */
+    private final Deque<ByteBuf> delayed = new ArrayDeque<>(0);
 
     /**
      * The frames for the next write. They already count as in flight, and precede all frames in the
@@ -48,7 +55,12 @@ final class Outbox {
     private boolean hasSentSinceHeartbeat;
     private @Nullable NetSocketInternal socket;
 
-    Outbox(ShardLoop loop, PeerSettings.Limits limits, TransportCounters counters) {
+    Outbox(
+            ShardLoop loop,
+            PeerSettings.Limits limits,
+            TransportCounters counters,
+            LongSupplier delayNanos) {
+        this.delayNanos = delayNanos;
         this.loop = loop;
         this.localFrameLimitBytes = limits.frameBytes();
         this.frameLimitBytes = localFrameLimitBytes;
@@ -68,6 +80,8 @@ final class Outbox {
     void clear() {
         socket = null;
         ReferenceCountUtil.release(batch);
+        delayed.forEach(ByteBuf::release);
+        delayed.clear();
         batch = null;
         start = 0;
         end = 0;
@@ -193,7 +207,20 @@ final class Outbox {
         ByteBuf bytes = batch;
         if (bytes != null) {
             batch = null;
-            write(activeSocket, bytes);
+            long nanos = delayNanos.getAsLong();
+            if (nanos == 0 && delayed.isEmpty()) {
+                write(activeSocket, bytes);
+            } else {
+                delayed.add(bytes);
+                var _ = loop.schedule(nanos, () -> writeOldestDelayed(activeSocket));
+            }
+        }
+    }
+
+    /** Takes the oldest batch, so that the bytes keep their order when the delay changes. */
+    private void writeOldestDelayed(NetSocketInternal activeSocket) {
+        if (activeSocket.equals(socket)) {
+            write(activeSocket, delayed.remove());
         }
     }
 

@@ -129,9 +129,14 @@ final class Peer {
         return retired;
     }
 
-    /** See {@link PeerTransport#blockPeers}. */
+    /** See {@link SimulatedNetwork#isBlocked}. */
     boolean isBlocked() {
-        return peers.isBlocked(id);
+        return peers.network().isBlocked(id);
+    }
+
+    /** See {@link SimulatedNetwork#delayNanos}. */
+    long delayNanos() {
+        return peers.network().delayNanos(id);
     }
 
     /** Called when an outgoing connection has passed the handshake. */

@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -185,12 +184,9 @@ public final class PeerTransport {
         }
     }
 
-    /**
-     * Simulates a network partition: this node keeps no connection to the selected peers, and
-     * ignores their messages. Thread-safe.
-     */
-    public void blockPeers(Predicate<NodeId> isBlocked) {
-        peers.setBlocked(isBlocked);
+    /** Call it again whenever the set of blocked peers changes. */
+    public void simulate(SimulatedNetwork network) {
+        peers.setNetwork(network);
         shards.forEach(ShardLoop::onBlockedPeersChanged);
     }
 

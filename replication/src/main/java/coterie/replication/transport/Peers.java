@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The registry of a node's current peers and their listeners. Thread-safe. */
@@ -26,7 +25,7 @@ final class Peers {
     private volatile @Nullable PeerListener listener;
     private volatile @Nullable NonMemberListener nonMemberListener;
     private volatile @Nullable ClusterId clusterId;
-    private volatile Predicate<NodeId> isBlocked = _ -> false;
+    private volatile SimulatedNetwork network = SimulatedNetwork.NONE;
     private volatile ClusterVersion requiredVersion = ClusterVersion.V0_1;
 
     /** An immutable snapshot of the current peers and the former members. */
@@ -68,12 +67,12 @@ final class Peers {
         snapshot = new MemberSnapshot(newPeers, Set.copyOf(formerMembers));
     }
 
-    void setBlocked(Predicate<NodeId> condition) {
-        isBlocked = condition;
+    void setNetwork(SimulatedNetwork simulated) {
+        network = simulated;
     }
 
-    boolean isBlocked(NodeId id) {
-        return isBlocked.test(id);
+    SimulatedNetwork network() {
+        return network;
     }
 
     void setClusterId(@Nullable ClusterId id) {

@@ -122,8 +122,8 @@ class JoinCodecTest {
                     .isThrownBy(() -> JoinCodec.decodeRequest(truncated));
         }
         byte[] newerFormat = encoded.clone();
-        newerFormat[0] = 2;
-        assertMalformed(newerFormat, "format 2; this version supports 1");
+        newerFormat[0] = 3;
+        assertMalformed(newerFormat, "format 3; this version supports 2");
         byte[] upperCaseId = encoded.clone();
         upperCaseId[2] = 'N';
         assertMalformed(upperCaseId, "N4");

@@ -10,6 +10,7 @@ import coterie.consensus.Voters;
 import coterie.replication.membership.JoinResponse.Reason;
 import coterie.replication.membership.JoinResponse.Rejected;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.CommandResult;
 import coterie.replication.membership.metadata.HostPort;
@@ -232,7 +233,8 @@ class JoinHandlerTest {
                         null,
                         null,
                         baseRequest.formats(),
-                        1);
+                        1,
+                        false);
         metadata = metadata.apply(new Command.Identify(new ClusterId("00000000000000aa"))).state();
         assertRejected(
                 oldVersionRequest,
@@ -307,5 +309,54 @@ class JoinHandlerTest {
             metadata = metadata.apply(new Command.Advance(metadata.membership().epoch())).state();
         }
         assertRejected(request(new NodeId("n5"), 5, 1), Reason.OTHER, "n1 is no longer a member");
+    }
+
+    private static JoinRequest inRegion(
+            int number, String region, int weight, @Nullable NodeId replaces) {
+        return new JoinRequest(
+                new Member(new NodeId("n" + number), "a", weight, region),
+                address(number),
+                replaces,
+                null,
+                JoinCodec.formats(),
+                ClusterVersion.LATEST.metadataFormat(),
+                true);
+    }
+
+    @Test
+    void regionWaitsForTheUpgradeAndIsNotIgnoredByEarlierReleases() {
+        assertRejected(inRegion(4, "east", 0, null), Reason.NOT_COMMITTED, "the region east");
+        assertThat(JoinCodec.encode(inRegion(4, "east", 0, null))[0])
+                .isNotEqualTo((byte) JoinCodec.FORMAT);
+        assertThat(JoinCodec.encode(inRegion(4, "home", 0, null))[0])
+                .isEqualTo((byte) JoinCodec.FORMAT);
+    }
+
+    @Test
+    void invalidJoinsOfAClusterWithRegionsAreRejectedByName() {
+        metadata = metadata.upgradedTo(ClusterVersion.V0_4);
+        assertRejected(inRegion(4, "east", 1, null), Reason.REJECTED, "east would have 1 members");
+        assertRejected(
+                inRegion(4, "east", 1, N2),
+                Reason.REJECTED,
+                "n4 of the region east cannot replace n2 of the region home");
+        for (int number = 4; number <= 6; number++) {
+            assertThat(send(inRegion(number, "r" + number, 0, null)))
+                    .isInstanceOf(JoinResponse.Joined.class);
+        }
+
+        assertRejected(
+                inRegion(7, "fifth", 0, null), Reason.REJECTED, "fifth", "at most 4 regions");
+        assertRejected(
+                request(new NodeId("n7"), 7, 1),
+                Reason.REJECTED,
+                "n7 needs --region",
+                "[home, r4, r5, r6]");
+        assertRejected(
+                inRegion(4, "r5", 0, null), Reason.REJECTED, "region r4, and cannot move to r5");
+        assertThat(send(request(N4, 4, 1)))
+                .as("after a lost disk")
+                .isInstanceOf(JoinResponse.Joined.class);
+        assertThat(send(inRegion(7, "home", 1, null))).isInstanceOf(JoinResponse.Joined.class);
     }
 }

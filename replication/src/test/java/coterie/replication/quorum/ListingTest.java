@@ -58,7 +58,7 @@ class ListingTest {
         cluster.node(node)
                 .ordinaryKeys()
                 .list(
-                        new ListRequest("b", new byte[0], after, limit, r, TIMEOUT_NANOS),
+                        new ListRequest("b", new byte[0], after, limit, r, null, TIMEOUT_NANOS),
                         outcomes::add);
         cluster.advanceMillis(1_000);
         assertThat(outcomes).hasSize(1).first().isInstanceOf(ListOutcome.Listed.class);
@@ -197,6 +197,7 @@ class ListingTest {
                                 null,
                                 10,
                                 ReplicaCount.Symbolic.ALL,
+                                null,
                                 TIMEOUT_NANOS),
                         outcomes::add);
         cluster.advanceMillis(6_000);

@@ -220,16 +220,17 @@ class BackgroundBudgetTest {
     void transfersUseSmallPagesOnlyWhileClientsKeepTheShardBusy() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
         simulateSecond(budget, 2 * MILLIS, BackgroundBudget.BUSY_REQUESTS_PER_SECOND);
-        assertThat(budget.maxTransferPageBytes()).isEqualTo(128 << 10);
+        assertThat(budget.maxTransferPageBytes(false)).isEqualTo(128 << 10);
+        assertThat(budget.maxTransferPageBytes(true)).isGreaterThan(1 << 20);
         simulateSecond(budget, 2 * MILLIS, 10);
-        assertThat(budget.maxTransferPageBytes()).isGreaterThan(1 << 20);
+        assertThat(budget.maxTransferPageBytes(false)).isGreaterThan(1 << 20);
     }
 
     @Test
     void aFixedRateKeepsLargeTransferPagesUnderLoad() {
         BackgroundBudget budget = new BackgroundBudget(clock, 100 << 20, 1);
         simulateSecond(budget, 2 * MILLIS, BackgroundBudget.BUSY_REQUESTS_PER_SECOND);
-        assertThat(budget.maxTransferPageBytes()).isGreaterThan(1 << 20);
+        assertThat(budget.maxTransferPageBytes(false)).isGreaterThan(1 << 20);
     }
 
     @Test

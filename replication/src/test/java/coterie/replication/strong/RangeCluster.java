@@ -203,6 +203,7 @@ final class RangeCluster {
                 limit,
                 maxBytes,
                 null,
+                null,
                 TIMEOUT_NANOS);
     }
 

@@ -66,7 +66,7 @@ class OutboxTest {
                             Duration.ofSeconds(1),
                             Duration.ofSeconds(1),
                             Duration.ofSeconds(10));
-            Outbox outbox = new Outbox(loop, limits, counters);
+            Outbox outbox = new Outbox(loop, limits, counters, () -> 0);
             for (int i = 0; i < FRAMES; i++) {
                 assertThat(outbox.isCongested())
                         .isEqualTo(
@@ -89,7 +89,7 @@ class OutboxTest {
             TransportCounters counters = new TransportCounters();
             Peers peers = new Peers(settingsWithoutPort(), counters);
             ShardLoop loop = new ShardLoop(vertx, 0, peers, fault -> assertThat(fault).isNull());
-            Outbox outbox = new Outbox(loop, TransportFixture.LIMITS, counters);
+            Outbox outbox = new Outbox(loop, TransportFixture.LIMITS, counters, () -> 0);
             loop.context()
                     .runOnContext(_ ->
                             vertx.createNetClient()

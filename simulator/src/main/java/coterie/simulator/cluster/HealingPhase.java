@@ -3,6 +3,7 @@ package coterie.simulator.cluster;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
+import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
 import coterie.ring.Key;
 import coterie.ring.Membership;
@@ -53,7 +54,6 @@ final class HealingPhase {
     private final ResponseChecker checker;
     private final Deque<Key> keysToRead;
     private final Deque<String> bucketsToList;
-    private boolean hasRepairedAfterReads;
     private boolean done;
 
     HealingPhase(SimulatedCluster cluster, SplittableRandom random) {
@@ -164,12 +164,6 @@ final class HealingPhase {
 
     private void runNextCheck() {
         Key key = keysToRead.poll();
-        if (key == null && cluster.scenario().hasRegions() && !hasRepairedAfterReads) {
-            // The reads have raised each record's N, but only in the global preference list.
-            hasRepairedAfterReads = true;
-            new ConvergenceChecker(cluster, this::runNextCheck).start();
-            return;
-        }
         String bucket = key == null ? bucketsToList.poll() : null;
         if (key != null) {
             checkKey(key, 1);
@@ -269,8 +263,16 @@ final class HealingPhase {
     private void checkListing(String bucket, int attempt) {
         List<SimulatedProcess> processes = cluster.processes();
         SimulatedProcess process = processes.get(attempt % processes.size());
+        // The final reads have made only the global primaries equal, whatever a record's N.
         ListRequest list =
-                new ListRequest(bucket, new byte[0], null, ListRequest.MAX_LIMIT, TIMEOUT_NANOS);
+                new ListRequest(
+                        bucket,
+                        new byte[0],
+                        null,
+                        ListRequest.MAX_LIMIT,
+                        null,
+                        Quorum.Kind.STRICT,
+                        TIMEOUT_NANOS);
         ClientRequest request =
                 new ClientRequest(
                         cluster, process, "the final check lists " + bucket, TIMEOUT_NANOS);

@@ -260,7 +260,7 @@ final class Machine {
         Scenario scenario = cluster.scenario();
         StorageSettings settings =
                 StorageSettings.defaults(1)
-                        .withQueue(64, 64L << 20)
+                        .withQueue(cluster.maxQueuedUpdates(), 64L << 20)
                         .withMaxHintBytes(scenario.repairConfig().maxHintBytes())
                         .withMemtableBytes(MEMTABLE_BYTES)
                         .withMaxPrunableEntries(scenario.maxPrunableContextEntries());

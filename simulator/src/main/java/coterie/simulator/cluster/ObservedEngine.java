@@ -287,6 +287,11 @@ final class ObservedEngine implements StorageEngine {
     }
 
     @Override
+    public void setRegionCount(int count) {
+        engine.setRegionCount(count);
+    }
+
+    @Override
     public void setChangeListener(@Nullable ChangeListener listener) {
         engine.setChangeListener(listener);
     }

@@ -48,6 +48,7 @@ final class SimulatedCluster {
     private final Violations violations;
     private final Network network;
     private double disconnectRate;
+    private int maxQueuedUpdates = 64;
     private final Map<NodeId, Machine> machines = new TreeMap<>();
     private final Map<NodeId, String> regions = new TreeMap<>();
     private final Map<Key, KeyHistory> histories = new TreeMap<>();
@@ -125,6 +126,16 @@ final class SimulatedCluster {
         Ring otherRing = topology.extraWriteRing();
         return topology.readRing().regions().contains(region)
                 && (otherRing == null || otherRing.regions().contains(region));
+    }
+
+    /** The limit of each shard's update queue. It is small by default, so that runs reach it. */
+    int maxQueuedUpdates() {
+        return maxQueuedUpdates;
+    }
+
+    /** Applies to the processes that start afterwards. */
+    void setMaxQueuedUpdates(int count) {
+        maxQueuedUpdates = count;
     }
 
     /** Also knows former members. */

@@ -167,7 +167,8 @@ public final class Simulation {
     }
 
     private void runWhile(BooleanSupplier condition) {
-        long maxEvents = MAX_EVENTS + ringChangeCount() * MAX_EVENTS_PER_CHANGE;
+        int regions = cluster.scenario().ring().regions().size();
+        long maxEvents = regions * (MAX_EVENTS + ringChangeCount() * MAX_EVENTS_PER_CHANGE);
         long stepEndNanos = scheduler.now();
         while (condition.getAsBoolean()) {
             stepEndNanos += STEP_NANOS;

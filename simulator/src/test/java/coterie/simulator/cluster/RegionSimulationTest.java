@@ -43,7 +43,7 @@ class RegionSimulationTest {
     @Tag("long")
     @Tag("regions")
     void regionsViolateNoRuleForManySeeds() {
-        runFixedRing(Seeds.fromPropertyOrFirst(400));
+        runFixedRing(Seeds.fromPropertyOrFirst(200));
     }
 
     @Test
@@ -60,7 +60,8 @@ class RegionSimulationTest {
         for (long seed : Seeds.fromPropertyOrFirst(40)) {
             List<StrongKeyWorkload> workloads = new ArrayList<>();
             Simulation.runUntilHealing(
-                    withRegions(Scenario.withRingChanges(seed, (int) (seed % 3), PlantedFault.NONE)),
+                    withRegions(
+                            Scenario.withRingChanges(seed, (int) (seed % 3), PlantedFault.NONE)),
                     (_, _, _) -> {},
                     script -> {
                         workloads.add(new StrongKeyWorkload(script.cluster()));

@@ -1,12 +1,12 @@
 package coterie.simulator.cluster;
 
 import coterie.replication.shard.Event;
-import coterie.replication.transport.message.ClockMessage;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Gossip;
 import coterie.replication.transport.message.LeaseGrant;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.MessageCodec;
+import coterie.replication.transport.message.NodeMessage.ClockMessage;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.RepairReply;

@@ -59,6 +59,7 @@ final class Applier {
     private SideTableSummary sideTableSummary = SideTableSummary.EMPTY;
     private @Nullable SideTableTransaction sideTransaction;
     private @Nullable ChangeIndex changeIndex;
+    private volatile int regionCount = 1;
 
     /**
      * The buckets that have a change index, so that writes to other buckets can skip it.
@@ -345,7 +346,8 @@ final class Applier {
                     () -> {
                         staged.action().run();
                         sideTransaction(snapshot)
-                                .refreshFoldCandidates(recordKey, after, fold.clusterMillis());
+                                .refreshFoldCandidates(
+                                        recordKey, after, regionCount, fold.clusterMillis());
                     });
         }
         return staged;
@@ -379,6 +381,11 @@ final class Applier {
         sideTransaction(snapshot).removeFromPurgeIndex(recordKey);
     }
 
+    /** Thread-safe. */
+    void setRegionCount(int count) {
+        regionCount = count;
+    }
+
     private void updateFoldIndex(
             byte[] recordKey,
             RecordLookup current,
@@ -388,8 +395,8 @@ final class Applier {
                 || CounterFolding.mayChangeDue(
                         current.siblings(),
                         after == null ? Siblings.NONE : after.siblings(),
-                        after == null ? 0 : after.replicaCount())) {
-            sideTransaction(snapshot).updateFoldIndex(recordKey, after);
+                        after == null ? 0 : after.replicaCount() * regionCount)) {
+            sideTransaction(snapshot).updateFoldIndex(recordKey, after, regionCount);
         }
     }
 

@@ -297,6 +297,11 @@ public final class Engine implements StorageEngine {
     }
 
     @Override
+    public void setRegionCount(int count) {
+        applier.setRegionCount(count);
+    }
+
+    @Override
     public void setChangeListener(@Nullable ChangeListener listener) {
         groupCommit.setChangeListener(listener);
     }

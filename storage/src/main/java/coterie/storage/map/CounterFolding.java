@@ -1,5 +1,6 @@
 package coterie.storage.map;
 
+import coterie.ring.Replicas;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Dot;
@@ -36,8 +37,8 @@ public final class CounterFolding {
     public static final long RETRY_WINDOW_MILLIS = 600_000;
 
     /**
-     * Keeping a few totals is cheaper than folding them. This limit exceeds any key's replica
-     * count.
+     * Keeping a few totals is cheaper than folding them. This limit exceeds any key's replica count
+     * in one region.
      */
     public static final int MAX_UNFOLDED_TOTALS = 16;
 
@@ -48,8 +49,8 @@ public final class CounterFolding {
     /**
      * Whether the map has too many request ids or totals.
      *
-     * @param replicaCount the number of the map's replicas, each of which keeps a total that cannot
-     *     be folded
+     * @param replicaCount the number of the map's replicas in all regions, each of which keeps a
+     *     total that cannot be folded
      */
     public static boolean isDue(Siblings siblings, int replicaCount) {
         EntryCounts entryCounts = EntryCounts.of(siblings.values());
@@ -60,6 +61,7 @@ public final class CounterFolding {
             return true;
         }
         Map<String, Integer> counts = new HashMap<>();
+        int maxCount = MAX_UNFOLDED_TOTALS + Math.max(0, replicaCount - Replicas.MAX_COUNT);
         int foldableCount = 0;
         for (Sibling sibling : siblings.values()) {
             MapEntry entry = sibling.value().isCounterTotal() ? MapEntry.of(sibling) : null;
@@ -67,7 +69,7 @@ public final class CounterFolding {
                 int count =
                         counts.merge(entry.hasRequestId() ? "" : entry.field(), 1, Integer::sum);
                 foldableCount += count > replicaCount + 1 ? 1 : 0;
-                if (count > MAX_UNFOLDED_TOTALS || foldableCount > MAX_FOLDABLE_PER_MAP) {
+                if (count > maxCount || foldableCount > MAX_FOLDABLE_PER_MAP) {
                     return true;
                 }
             }

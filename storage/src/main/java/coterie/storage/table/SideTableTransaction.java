@@ -336,9 +336,10 @@ public final class SideTableTransaction {
      * Keeps an index row for a map exactly while the map has too many counter totals. A new row
      * lists no totals yet.
      */
-    public void updateFoldIndex(byte[] recordKey, @Nullable StoredRecord record) {
+    public void updateFoldIndex(byte[] recordKey, @Nullable StoredRecord record, int regionCount) {
         boolean hasRow = get(ShardTable.FOLDS, recordKey) != null;
-        if (record == null || !CounterFolding.isDue(record.siblings(), record.replicaCount())) {
+        if (record == null
+                || !CounterFolding.isDue(record.siblings(), record.replicaCount() * regionCount)) {
             if (hasRow) {
                 changes.remove(ShardTable.FOLDS, recordKey);
             }
@@ -348,8 +349,9 @@ public final class SideTableTransaction {
     }
 
     /** Lists the map's foldable totals again, as of this commit. */
-    public void refreshFoldCandidates(byte[] recordKey, StoredRecord record, long clusterMillis) {
-        if (CounterFolding.isDue(record.siblings(), record.replicaCount())) {
+    public void refreshFoldCandidates(
+            byte[] recordKey, StoredRecord record, int regionCount, long clusterMillis) {
+        if (CounterFolding.isDue(record.siblings(), record.replicaCount() * regionCount)) {
             putFoldCandidates(
                     recordKey,
                     parameters.commit(),

@@ -183,10 +183,6 @@ public record ClusterMetadata(
             RingChange change, SortedMap<NodeId, MemberAddress> newAddresses) {
         CommandResult result =
                 applyRingChangeResult(membership.propose(change, largestN()), newAddresses);
-        Member newMember = change.newMember();
-        if (newMember != null && !newMember.isInHomeRegion() && result.rejection() == null) {
-            return new CommandResult(result.state().upgradedTo(ClusterVersion.V0_4), null);
-        }
         return change instanceof RingChange.Several && result.rejection() == null
                 ? new CommandResult(result.state().upgradedTo(ClusterVersion.V0_3), null)
                 : result;

@@ -250,7 +250,7 @@ public final class Replica {
     public void serveKeyListing(NodeId from, PeerRequest.ListKeys request) {
         BucketProperties bucket = shard.rings().bucketProperties(request.bucket());
         Quorum readQuorum =
-                QuorumSpec.ofListing(bucket, bucket.r())
+                QuorumSpec.ofListing(bucket, bucket.r(), bucket.kind())
                         .resolve(shard.placement().listSize(bucket.kind()));
         Listing listing =
                 new Listing(

@@ -3,6 +3,7 @@ package coterie.replication.repair.hint;
 import coterie.replication.shard.DeliveryOperation;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ReplicaPlacement;
+import coterie.replication.shard.SendWindow;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -66,7 +67,7 @@ final class HintSession extends DeliveryOperation<Boolean> {
             NodeId target,
             boolean isTargetResponsive,
             Consumer<Boolean> listener) {
-        super(shard, MAX_DURATION_NANOS, listener);
+        super(shard, SendWindow.toPeer(shard, target, MAX_IN_FLIGHT), MAX_DURATION_NANOS, listener);
         this.target = target;
         this.isTargetResponsive = isTargetResponsive;
     }

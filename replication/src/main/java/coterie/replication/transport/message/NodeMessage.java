@@ -1,12 +1,88 @@
 package coterie.replication.transport.message;
 
+import coterie.ring.Epoch;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import coterie.storage.version.Value;
+
 /** A message for a node as a whole rather than for a key. It goes to the node's first shard. */
 public sealed interface NodeMessage extends Message
-        permits Gossip, ConsensusMessage, RingReport, LeaseGrant, RollbackMessage, ClockMessage {
+        permits Gossip,
+                ConsensusMessage,
+                RingReport,
+                LeaseGrant,
+                RollbackMessage,
+                NodeMessage.ClockMessage {
 
     /** Unused by default, because the body of a reply identifies its request. */
     @Override
     default long id() {
         return 0;
+    }
+
+    /**
+     * A message by which a node obtains cluster time from its region instead of from the leader.
+     */
+    sealed interface ClockMessage extends NodeMessage {
+
+        /**
+         * Asks a member of the same region for its clocks.
+         *
+         * @param number a random id, which the {@link ClockReading} repeats
+         */
+        record ReadClock(Epoch epoch, long number) implements ClockMessage {
+
+            static final int KIND = 0xA6;
+
+            @Override
+            public int kind() {
+                return KIND;
+            }
+
+            @Override
+            public void encode(Output out) {
+                out.u64(number);
+            }
+
+            static ReadClock decode(Epoch epoch, Input in) throws MalformedException {
+                return new ReadClock(epoch, in.u64());
+            }
+        }
+
+        /**
+         * The reply to {@link ReadClock}. Both cluster times are {@link Value#NO_TIME} if the
+         * sender has none.
+         *
+         * @param steadyMillis the sender's cluster time without any recent large step
+         * @param majorityMillis its cluster time with that step
+         */
+        record ClockReading(
+                Epoch epoch, long number, long wallMillis, long steadyMillis, long majorityMillis)
+                implements ClockMessage {
+
+            static final int KIND = 0xA7;
+
+            @Override
+            public int kind() {
+                return KIND;
+            }
+
+            @Override
+            public void encode(Output out) {
+                out.u64(number);
+                out.u64(wallMillis);
+                MessageFields.putTimes(out, steadyMillis, majorityMillis);
+            }
+
+            static ClockReading decode(Epoch epoch, Input in) throws MalformedException {
+                return new ClockReading(
+                        epoch,
+                        in.u64(),
+                        MessageFields.readTime(in),
+                        MessageFields.readTime(in),
+                        MessageFields.readTime(in));
+            }
+        }
     }
 }

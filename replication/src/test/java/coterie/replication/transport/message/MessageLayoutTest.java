@@ -14,6 +14,7 @@ import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.transport.message.NodeMessage.ClockMessage;
 import coterie.replication.transport.message.PeerRequest.ReadRange;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
@@ -149,16 +150,6 @@ class MessageLayoutTest {
                         new QuorumSpec(3, ReplicaCount.Symbolic.QUORUM, Quorum.Kind.STRICT),
                         2_000),
                 "03" + HEADER + KEY_BYTES + "00" + "03" + "81" + "000007d0" + "00");
-        assertLayout(
-                new WriteRequest.ForwardWrite(
-                        ID,
-                        EPOCH,
-                        KEY,
-                        null,
-                        Tombstone.TOMBSTONE,
-                        new QuorumSpec(3, ReplicaCount.Symbolic.QUORUM, Quorum.Kind.LOCAL),
-                        2_000),
-                "03" + HEADER + KEY_BYTES + "20" + "03" + "81" + "000007d0" + "00");
         assertLayout(
                 new WriteRequest.ForwardWrite(
                         ID,
@@ -394,6 +385,20 @@ class MessageLayoutTest {
         assertThat(decoded("a4" + header + checkpoint))
                 .isEqualTo(
                         new WitnessReply(EPOCH, 0xAB, 7, WitnessReply.POSITION_NOT_SUPPORTED, 0));
+    }
+
+    @Test
+    void encodesAForwardedLocalWrite() {
+        assertLayout(
+                new WriteRequest.ForwardWrite(
+                        ID,
+                        EPOCH,
+                        KEY,
+                        null,
+                        Tombstone.TOMBSTONE,
+                        new QuorumSpec(3, ReplicaCount.Symbolic.QUORUM, Quorum.Kind.LOCAL),
+                        2_000),
+                "03" + HEADER + KEY_BYTES + "20" + "03" + "81" + "000007d0" + "00");
     }
 
     @Test

@@ -1,0 +1,200 @@
+package coterie.simulator.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.Node;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyWrite;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.shard.HintSettings;
+import coterie.replication.shard.RepairSettings;
+import coterie.ring.Key;
+import coterie.ring.Member;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.storage.core.StorageSettings;
+import coterie.storage.map.MapEntry;
+import coterie.storage.map.MapUpdate;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Siblings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** A simulated cluster for scripted tests: four nodes in home, and three or four in east. */
+abstract class TwoRegions {
+    static final String EAST = "region-1";
+    static final long TIMEOUT_NANOS = 5_000 * Scenario.MILLIS;
+
+    final List<NodeId> foldProposers = new ArrayList<>();
+    final SimulatedCluster cluster;
+    final List<Machine> home;
+    final List<Machine> east;
+
+    TwoRegions(HintSettings hints, RepairSettings repair) {
+        cluster = newCluster(new Scenario.RepairConfig(hints, 16 << 20, repair, 1L << 30));
+        home = machinesOf(Member.HOME_REGION);
+        east = machinesOf(EAST);
+    }
+
+    private SimulatedCluster newCluster(Scenario.RepairConfig repair) {
+        Scenario base = Scenario.forScript(1, 0, 0, PlantedFault.NONE);
+        Scenario scenario =
+                new Scenario(
+                        base.seed(),
+                        base.ring(),
+                        base.shards(),
+                        base.keys(),
+                        0,
+                        0,
+                        0,
+                        base.maxRequestsInFlight(),
+                        base.maxSiblings(),
+                        Scenario.NetworkFaults.NONE,
+                        base.nodeFailures(),
+                        LatencyModel.STEADY,
+                        repair,
+                        base.churn(),
+                        base.fault());
+        SimulatedCluster created =
+                new SimulatedCluster(
+                        scenario.withRegions(2),
+                        new TracedScheduler(new TraceHash((_, _, _) -> {})),
+                        new SplittableRandom(1),
+                        new NodeObserver() {
+                            @Override
+                            public void onSent(NodeId from, NodeId to, Packet packet) {
+                                if (packet.name().equals("FoldTotals")) {
+                                    foldProposers.add(from);
+                                }
+                            }
+                        });
+        var _ = new ExpiryInterceptor(created, ExpiryFault.NONE);
+        created.setMaxQueuedUpdates(StorageSettings.defaults(1).queue().updates());
+        created.machines().forEach(Machine::start);
+        created.scheduler().time().advanceMillis(20_000);
+        return created;
+    }
+
+    private List<Machine> machinesOf(String region) {
+        return cluster.machines().stream()
+                .filter(machine -> cluster.regionOf(machine.id()).equals(region))
+                .toList();
+    }
+
+    void advanceMillis(long millis) {
+        cluster.scheduler().time().advanceMillis(millis);
+    }
+
+    void isolateEast() {
+        new NetworkPartitions(cluster, new SplittableRandom(1)).isolateRegion(EAST);
+        advanceMillis(20_000);
+    }
+
+    void restart(List<Machine> machines) {
+        machines.forEach(Machine::crash);
+        machines.forEach(Machine::start);
+        advanceMillis(10_000);
+    }
+
+    static Node node(Machine machine) {
+        return Objects.requireNonNull(machine.process()).node();
+    }
+
+    static Key key(String name) {
+        return Key.of(ExpiryInterceptor.BUCKET_PREFIX, name.getBytes(UTF_8));
+    }
+
+    Object await(Consumer<Consumer<Object>> request) {
+        List<Object> outcomes = new ArrayList<>();
+        request.accept(outcomes::add);
+        for (int waited = 0; outcomes.isEmpty() && waited < 10_000; waited++) {
+            advanceMillis(1);
+        }
+        return outcomes.getFirst();
+    }
+
+    Object write(
+            Machine machine,
+            String name,
+            KeyWrite action,
+            @Nullable CausalContext context,
+            Quorum.Kind kind) {
+        PutRequest put =
+                new PutRequest(
+                        key(name), action, context, null, null, null, kind, TIMEOUT_NANOS, null);
+        return await(listener -> node(machine).ordinaryKeys().put(put, listener::accept));
+    }
+
+    Object put(Machine machine, String name, Quorum.Kind kind) {
+        return write(machine, name, new KeyWrite.Store(NamedValues.create(name, 0)), null, kind);
+    }
+
+    CausalContext writeLocally(
+            Machine machine, String name, KeyWrite action, @Nullable CausalContext context) {
+        Object outcome = write(machine, name, action, context, Quorum.Kind.LOCAL);
+        assertThat(outcome).isInstanceOf(WriteOutcome.Written.class);
+        return ((WriteOutcome.Written) outcome).context();
+    }
+
+    Object get(Machine machine, String name, @Nullable CausalContext context, Quorum.Kind kind) {
+        GetRequest get = new GetRequest(key(name), context, null, null, kind, TIMEOUT_NANOS);
+        return await(listener -> node(machine).ordinaryKeys().get(get, listener::accept));
+    }
+
+    Siblings readLocally(Machine machine, String name) {
+        Object outcome = get(machine, name, null, Quorum.Kind.LOCAL);
+        assertThat(outcome).isInstanceOf(ReadOutcome.Read.class);
+        return ((ReadOutcome.Read) outcome).siblings();
+    }
+
+    void increment(Machine machine, String requestId) {
+        List<MapEntry> increment = List.of(MapEntry.counter("n", requestId, 1));
+        MapUpdate update = new MapUpdate(increment, List.of(), List.of(), 1 << 20);
+        var _ = writeLocally(machine, "map", new KeyWrite.UpdateMap(update), null);
+    }
+
+    /**
+     * Writes keys of one partition to home while east is isolated, and counts the round trips
+     * between the first and the last of them reaching east.
+     *
+     * @param afterHealing starts the copy, unless it starts by itself
+     */
+    long roundTripsToCopy(int count, Runnable afterHealing) {
+        PartitionId partition = cluster.partitioner().of(key("k"));
+        List<NodeId> primaries = cluster.ring().preferenceList(partition, 2).primaries();
+        List<String> missing =
+                IntStream.iterate(0, i -> i + 1)
+                        .mapToObj(i -> "many-" + i)
+                        .filter(name -> cluster.partitioner().of(key(name)).equals(partition))
+                        .limit(count)
+                        .collect(Collectors.toCollection(ArrayList::new));
+        isolateEast();
+        missing.forEach(
+                name -> put(cluster.machine(primaries.getFirst()), name, Quorum.Kind.LOCAL));
+        advanceMillis(2_000);
+        cluster.network().heal();
+        Machine target = cluster.machine(primaries.getLast());
+        while (!node(target).isReachable(primaries.getFirst())) {
+            advanceMillis(1);
+        }
+        afterHealing.run();
+        long roundTrips = 0;
+        for (int step = 0; step < 1_000 && !missing.isEmpty(); step++) {
+            advanceMillis(2 * Scenario.REGION_DELAY_NANOS / Scenario.MILLIS);
+            missing.removeIf(name -> !target.durableRecord(key(name)).siblings().isAbsent());
+            roundTrips += missing.size() < count ? 1 : 0;
+        }
+        assertThat(missing).isEmpty();
+        return roundTrips;
+    }
+}
