@@ -271,7 +271,7 @@ public final class LocalCluster {
         return List.copyOf(identities.keySet());
     }
 
-    /** The names of the regions, oldest first. */
+    /** The names of the regions, in the order of their nodes. */
     public List<String> regions() {
         return REGIONS.stream().filter(network.regions()::containsValue).toList();
     }

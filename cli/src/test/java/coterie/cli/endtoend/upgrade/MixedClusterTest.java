@@ -234,6 +234,7 @@ class MixedClusterTest {
                 restart(cluster, load, 2, null);
                 restart(cluster, load, 1, null);
                 assertTablesAndExpiryWork(cluster);
+                assertLocalQuorumsAreRejected(cluster.client(0));
                 restart(cluster, load, 1, releasedClassPath);
                 awaitSafe(cluster);
                 assertTablesAndExpiryWork(cluster);
@@ -342,6 +343,14 @@ class MixedClusterTest {
                 .isEqualTo(503);
         assertThatThrownBy(() -> TestTables.create(node, "table", 0))
                 .hasMessageContaining("once the upgrade is final");
+    }
+
+    private static void assertLocalQuorumsAreRejected(ApiClient node) {
+        Map<String, String> local = Map.of("Coterie-Quorum", "local");
+        assertThat(node.request("PUT", "/v1/kv/b/k", local, new byte[1]).status()).isEqualTo(503);
+        byte[] properties = "{\"quorum\":\"local\"}".getBytes(UTF_8);
+        assertThat(node.request("PUT", "/v1/buckets/near", Map.of(), properties).status())
+                .isEqualTo(503);
     }
 
     private static String incrementAndGetStderr(PartitionableCluster cluster) {
