@@ -54,6 +54,7 @@ final class HealingPhase {
     private final ResponseChecker checker;
     private final Deque<Key> keysToRead;
     private final Deque<String> bucketsToList;
+    private final Deque<Runnable> regionChecks = new ArrayDeque<>();
     private boolean done;
 
     HealingPhase(SimulatedCluster cluster, SplittableRandom random) {
@@ -168,7 +169,11 @@ final class HealingPhase {
         if (key != null) {
             checkKey(key, 1);
         } else if (bucket != null) {
-            checkListing(bucket, 1);
+            List<SimulatedProcess> processes = cluster.processes();
+            queueRegionChecks(bucket);
+            checkListing(bucket, processes.get(1 % processes.size()), Quorum.Kind.STRICT);
+        } else if (!regionChecks.isEmpty()) {
+            regionChecks.remove().run();
         } else {
             for (SimulatedProcess process : cluster.processes()) {
                 for (ClientRequest request : process.pendingRequests()) {
@@ -260,10 +265,60 @@ final class HealingPhase {
         return lookups;
     }
 
-    private void checkListing(String bucket, int attempt) {
-        List<SimulatedProcess> processes = cluster.processes();
-        SimulatedProcess process = processes.get(attempt % processes.size());
-        // The final reads have made only the global primaries equal, whatever a record's N.
+    /**
+     * Lists the bucket in each region. Local reads come first, because they make the region's
+     * primaries equal whatever a record's N, as the final reads did for the global primaries.
+     */
+    private void queueRegionChecks(String bucket) {
+        for (String region :
+                cluster.ring().hasSeveralRegions() ? cluster.ring().regions() : List.<String>of()) {
+            SimulatedProcess process =
+                    cluster.processes().stream()
+                            .filter(candidate ->
+                                    cluster.ring()
+                                            .member(candidate.self())
+                                            .filter(member -> member.region().equals(region))
+                                            .isPresent())
+                            .findFirst()
+                            .orElseThrow();
+            cluster.scenario().keys().stream()
+                    .filter(key -> key.bucket().equals(bucket))
+                    .forEach(key -> regionChecks.add(() -> readLocally(key, process, 1)));
+            regionChecks.add(() -> checkListing(bucket, process, Quorum.Kind.LOCAL));
+        }
+    }
+
+    private void readLocally(Key key, SimulatedProcess process, int attempt) {
+        RequestedQuorum quorum = RequestedQuorum.allReplicas(cluster.minPartitionOwnerCount());
+        GetRequest request =
+                new GetRequest(
+                        key, null, quorum.n(), quorum.count(), Quorum.Kind.LOCAL, TIMEOUT_NANOS);
+        process.node()
+                .ordinaryKeys()
+                .get(
+                        request,
+                        outcome -> {
+                            boolean isRead = outcome instanceof ReadOutcome.Read;
+                            cluster.violations()
+                                    .require(
+                                            isRead || attempt < MAX_ATTEMPTS,
+                                            Rule.REPLICAS_CONVERGE,
+                                            process.self()
+                                                    + " cannot read "
+                                                    + key
+                                                    + " locally: "
+                                                    + outcome);
+                            cluster.scheduler()
+                                    .after(
+                                            isRead ? 0 : POLL_NANOS,
+                                            "after a local read",
+                                            isRead || attempt == MAX_ATTEMPTS
+                                                    ? this::runNextCheck
+                                                    : () -> readLocally(key, process, attempt + 1));
+                        });
+    }
+
+    private void checkListing(String bucket, SimulatedProcess process, Quorum.Kind kind) {
         ListRequest list =
                 new ListRequest(
                         bucket,
@@ -271,7 +326,7 @@ final class HealingPhase {
                         null,
                         ListRequest.MAX_LIMIT,
                         null,
-                        Quorum.Kind.STRICT,
+                        kind,
                         TIMEOUT_NANOS);
         ClientRequest request =
                 new ClientRequest(
