@@ -155,16 +155,6 @@ public final class Ring {
     }
 
     /**
-     * Reconstructs a ring with one region from a stored assignment.
-     *
-     * @param owners the owner of each partition, which must be a member with a weight above 0
-     * @throws IllegalArgumentException if the members or owners are invalid
-     */
-    public static Ring of(Epoch epoch, Collection<Member> members, List<NodeId> owners) {
-        return ofRegions(epoch, members, List.of(owners));
-    }
-
-    /**
      * Reconstructs a ring from its {@link #ownersByRegion}.
      *
      * @throws IllegalArgumentException if the members or owners are invalid
