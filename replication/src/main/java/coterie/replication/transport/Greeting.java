@@ -85,6 +85,7 @@ record Greeting(
             case V0_2 -> 0b11;
             case V0_3 -> 0b1011;
             case V0_4 -> 0b1_1011;
+            case V0_5 -> 0b11_1011;
         };
     }
 

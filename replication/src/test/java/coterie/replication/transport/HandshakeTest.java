@@ -87,7 +87,7 @@ class HandshakeTest {
                                 + "03"
                                 + "683a32"
                                 + "00010000"
-                                + "000000000000001b"
+                                + "000000000000003b"
                                 + "00"
                                 + "0000000000000000"
                                 + "00");
@@ -421,7 +421,7 @@ class HandshakeTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, V0_1, V0_2", "3, V0_2, V0_3", "11, V0_3, V0_4"})
+    @CsvSource({"0, V0_1, V0_2", "3, V0_2, V0_3", "11, V0_3, V0_4", "27, V0_4, V0_5"})
     void rejectsOlderReleaseOnceTheClusterRequiresANewerVersion(
             byte featureBits, ClusterVersion peerVersion, ClusterVersion newer) throws Exception {
         String hello = HexFormat.of().formatHex(helloOf(fixture.settings(N2)));

@@ -35,7 +35,7 @@ record DirectoryLabel(
     static final String FILE_NAME = "coterie.folder";
 
     /** The newest format that this build reads. */
-    static final int LATEST_FORMAT = 5;
+    static final int LATEST_FORMAT = 6;
 
     /** The first format whose commit log may omit the values of a previous record. */
     static final int FORMAT_WITH_DELTAS = 4;

@@ -17,11 +17,14 @@ public enum ClusterVersion {
      */
     V0_3(5, 4),
 
-    /** Shared by all format changes since 0.3.0. */
-    V0_4(6, 5);
+    /** Adds regions, compressed values, patches of maps and multi-attribute index keys. */
+    V0_4(6, 5),
+
+    /** Shared by all format changes since 0.4.0. */
+    V0_5(7, 6);
 
     /** The version of this build. */
-    public static final ClusterVersion LATEST = V0_4;
+    public static final ClusterVersion LATEST = V0_5;
 
     private final int metadataFormat;
     private final int directoryFormat;

@@ -276,8 +276,8 @@ class ClusterMetadataTest {
     @Test
     void newerFormatsAreRejected() {
         assertThatExceptionOfType(MalformedException.class)
-                .isThrownBy(() -> MetadataCodec.decodeState(new byte[] {7}))
-                .withMessageContaining("format 7");
+                .isThrownBy(() -> MetadataCodec.decodeState(new byte[] {8}))
+                .withMessageContaining("format 8");
         assertThatExceptionOfType(MalformedException.class)
                 .isThrownBy(() -> MetadataCodec.decodeCommand(new byte[] {1, 99}))
                 .withMessageContaining("99");

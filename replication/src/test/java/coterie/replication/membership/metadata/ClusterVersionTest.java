@@ -30,10 +30,20 @@ class ClusterVersionTest {
                         new Command.SetLease(LeaseMetadata.DEFAULT.durationNanos(), Epoch.FIRST));
         ClusterMetadata version04 =
                 apply(version03, new Command.Upgrade(ClusterVersion.V0_4, Epoch.FIRST));
+        ClusterMetadata version05 =
+                apply(version04, new Command.Upgrade(ClusterVersion.V0_5, Epoch.FIRST));
 
-        List<ClusterMetadata> states = List.of(INITIAL, version02, version03, version04);
+        List<ClusterMetadata> states = List.of(INITIAL, version02, version03, version04, version05);
         assertThat(states).map(ClusterMetadata::version).containsExactly(ClusterVersion.values());
-        assertThat(states).map(MetadataCodec::formatOf).containsExactly(1, 3, 5, 6);
+        assertThat(states).map(MetadataCodec::formatOf).containsExactly(1, 3, 5, 6, 7);
+    }
+
+    @Test
+    void metadataFormat7DiffersFromFormat6OnlyInItsNumber() {
+        byte[] bytes = MetadataCodec.encode(INITIAL.upgradedTo(ClusterVersion.V0_4));
+        bytes[0] = 7;
+
+        assertThat(MetadataCodec.encode(INITIAL.upgradedTo(ClusterVersion.V0_5))).isEqualTo(bytes);
     }
 
     @Test
