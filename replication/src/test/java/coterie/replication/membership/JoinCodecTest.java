@@ -82,7 +82,7 @@ class JoinCodecTest {
                                 + "00"
                                 + "00"
                                 + "010203"
-                                + "06");
+                                + "07");
         assertThat(
                         HexFormat.of()
                                 .formatHex(
