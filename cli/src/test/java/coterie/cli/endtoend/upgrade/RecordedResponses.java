@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
@@ -20,43 +21,97 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Repeats the requests in a release's {@code expected.json}, and compares the responses, which may
- * have gained fields. Each entry is {@code [[method, path, body, headers], [status, body]]}. The
- * section "always" covers data that the release's backups also contain, and "after the backups"
- * covers later writes.
+ * have gained fields. Each entry is {@code [[method, path, body, headers], [status, body]]}. A
+ * fifth field of the request is the number of the node that receives it. The section "always"
+ * covers data that the release's backups also contain, and "after the backups" covers later writes.
+ * "in the backups" covers what those writes replaced.
  */
 final class RecordedResponses {
 
-    private final JsonNode recorded;
-    private final ApiClient api;
+    private static final Set<String> CONTEXT_FIELD = Set.of("context");
+    private static final Set<String> VERSION_FIELDS =
+            Set.of("context", "version", "dot", "writtenAt");
+    private static final Set<String> UNORDERED_FIELDS = Set.of("siblings", "members");
 
-    RecordedResponses(Path directory, String url) throws IOException {
+    private final JsonNode recorded;
+    private final List<ApiClient> nodes;
+
+    RecordedResponses(Path directory, List<String> urls) throws IOException {
         this.recorded = ResponseJson.parse(Files.readAllBytes(directory.resolve("expected.json")));
-        this.api = new ApiClient(url);
+        this.nodes = urls.stream().map(ApiClient::new).toList();
     }
 
     void assertSectionMatches(String section) {
-        recorded.required(section).forEach(entry -> assertResponse(entry, Set.of("context")));
+        recorded.required(section).forEach(entry -> assertResponse(entry, CONTEXT_FIELD));
+    }
+
+    /** Repeats each request until background replication has produced the recorded response. */
+    void awaitSectionMatches(String section) {
+        for (JsonNode entry : recorded.required(section)) {
+            await(
+                    "the response matches " + entry,
+                    () -> matchesEntry(entry, replay(entry), CONTEXT_FIELD));
+        }
+    }
+
+    void assertSectionMatchesExceptVersions(String section) {
+        recorded.required(section).forEach(entry -> assertResponse(entry, VERSION_FIELDS));
     }
 
     /**
      * Ignores versions and skips DynamoDB requests (path "/"), because an import restores neither
      * versions nor tables.
      */
-    void assertSameAfterImport() {
-        for (JsonNode entry : recorded.required("always")) {
+    void assertSameAfterImport(String section) {
+        for (JsonNode entry : recorded.required(section)) {
             if (!entry.at("/0/1").asText().equals("/")) {
-                assertResponse(entry, Set.of("context", "version", "dot", "writtenAt"));
+                assertResponse(entry, VERSION_FIELDS);
             }
         }
     }
 
+    /** Requires the data of 0.3.0. */
     void assertMapUpdateAndChangeFeedWork() {
         String update = "{\"increment\":{\"visits\":1},\"remove\":{\"tags\":[\"a\"]}}";
-        call("POST", "/v1/kv/pages/home", Map.of("Coterie-W", "all"), update).requireSuccess();
+        call(1, "POST", "/v1/kv/pages/home", Map.of("Coterie-W", "all"), update).requireSuccess();
         JsonNode map = get("/v1/kv/pages/home", Map.of("Coterie-R", "all"));
         assertThat(map.at("/counters/visits").asInt()).isEqualTo(43);
         assertThat(map.at("/sets/tags")).hasToString("[\"c\"]");
+        assertChangeFeedListsLiveKeys();
+    }
 
+    /**
+     * Requires the data of 0.4.0, whose maps have folded request ids, blocks of ids and patches.
+     */
+    void assertLargeMapUpdatesAndChangeFeedWork() {
+        String increment = "{\"increment\":{\"c0\":1}}";
+        assertThat(updateTwice("folded", increment).at("/counters/c0").asInt()).isEqualTo(41);
+        assertThat(updateTwice("blocks", increment).at("/counters/c0").asInt()).isEqualTo(104);
+        assertThat(updateTwice("large", "{\"remove\":{\"tags\":[\"t0100\"]}}").at("/sets/tags"))
+                .map(JsonNode::asText)
+                .contains("t0101")
+                .doesNotContain("t0100");
+        assertChangeFeedListsLiveKeys();
+    }
+
+    /** Requires the data of 0.4.0, whose lock has issued the fencing token 3. */
+    void assertFencingTokenIncreases() {
+        String request = "{\"owner\":\"bob\",\"wait\":\"5s\"}";
+        byte[] grant =
+                call(1, "POST", "/v1/locks/audit", Map.of(), request).requireSuccess().body();
+        assertThat(ResponseJson.parse(grant).required("token").asLong()).isGreaterThan(3);
+    }
+
+    /** Sends the update to two nodes with one request id, and returns the map. */
+    private JsonNode updateTwice(String key, String update) {
+        String path = "/v1/kv/pages/" + key;
+        Map<String, String> headers = Map.of("Coterie-W", "all", "Coterie-Request-Id", "later");
+        call(1, "POST", path, headers, update).requireSuccess();
+        call(2, "POST", path, headers, update).requireSuccess();
+        return get(path, Map.of("Coterie-R", "all"));
+    }
+
+    private void assertChangeFeedListsLiveKeys() {
         Set<String> live = new HashSet<>();
         AtomicReference<String> cursor = new AtomicReference<>("start");
         await(
@@ -75,19 +130,32 @@ final class RecordedResponses {
     }
 
     private void assertResponse(JsonNode entry, Set<String> ignored) {
+        ApiClient.ApiResponse response = replay(entry);
+        assertThat(matchesEntry(entry, response, ignored))
+                .as(
+                        "%s now returns %d %s",
+                        entry, response.status(), new String(response.body(), UTF_8))
+                .isTrue();
+    }
+
+    private ApiClient.ApiResponse replay(JsonNode entry) {
         JsonNode request = entry.get(0);
         Map<String, String> headers = new HashMap<>();
         request.get(3).forEachEntry((name, value) -> headers.put(name, value.asText()));
         String body = request.hasNonNull(2) ? request.get(2).toString() : null;
-        ApiClient.ApiResponse response =
-                call(request.get(0).asText(), request.get(1).asText(), headers, body);
-        assertThat(response.status()).as("%s", request).isEqualTo(entry.at("/1/0").asInt());
-        if (response.status() <= 300) {
-            JsonNode actual = ResponseJson.parse(response.body());
-            assertThat(matches(entry.at("/1/1"), actual, "", ignored))
-                    .as("%s now returns %s", entry, actual)
-                    .isTrue();
-        }
+        int node = request.path(4).asInt(1);
+        return call(node, request.get(0).asText(), request.get(1).asText(), headers, body);
+    }
+
+    private static boolean matchesEntry(
+            JsonNode entry, ApiClient.ApiResponse response, Set<String> ignored) {
+        return response.status() == entry.at("/1/0").asInt()
+                && (response.status() > 300
+                        || matches(
+                                entry.at("/1/1"),
+                                ResponseJson.parse(response.body()),
+                                "",
+                                ignored));
     }
 
     private static boolean matches(
@@ -103,23 +171,27 @@ final class RecordedResponses {
         if (!expected.isArray() || !actual.isArray() || expected.size() != actual.size()) {
             return expected.equals(actual);
         }
-        if (field.equals("siblings")) {
+        if (UNORDERED_FIELDS.contains(field)) {
             return expected.valueStream()
-                    .allMatch(sibling ->
+                    .allMatch(element ->
                             actual.valueStream()
-                                    .anyMatch(other -> matches(sibling, other, "", ignored)));
+                                    .anyMatch(other -> matches(element, other, "", ignored)));
         }
         return IntStream.range(0, expected.size())
                 .allMatch(i -> matches(expected.get(i), actual.get(i), "", ignored));
     }
 
     private JsonNode get(String path, Map<String, String> headers) {
-        return ResponseJson.parse(call("GET", path, headers, null).requireSuccess().body());
+        return ResponseJson.parse(call(1, "GET", path, headers, null).requireSuccess().body());
     }
 
     /** Retries while the nodes recover. */
     private ApiClient.ApiResponse call(
-            String method, String path, Map<String, String> headers, @Nullable String body) {
+            int node,
+            String method,
+            String path,
+            Map<String, String> headers,
+            @Nullable String body) {
         Map<String, String> allHeaders = new HashMap<>(headers);
         allHeaders.putIfAbsent("Content-Type", "application/json");
         AtomicReference<ApiClient.ApiResponse> response = new AtomicReference<>();
@@ -127,11 +199,12 @@ final class RecordedResponses {
                 path + " is served",
                 () -> {
                     response.set(
-                            api.request(
-                                    method,
-                                    path,
-                                    allHeaders,
-                                    body == null ? null : body.getBytes(UTF_8)));
+                            nodes.get(node - 1)
+                                    .request(
+                                            method,
+                                            path,
+                                            allHeaders,
+                                            body == null ? null : body.getBytes(UTF_8)));
                     return !Set.of(429, 500, 503).contains(response.get().status());
                 });
         return response.get();

@@ -31,6 +31,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,6 +43,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReleasedVersionsTest {
 
     private static final List<String> BUCKETS = List.of("cities", "notes", "hinted", "lww");
+
+    /** The first port of the two regions of 0.4.0. They do not reconnect if all six nodes move. */
+    private static final int RECORDED_HTTP_PORT = 8731;
 
     @TempDir private Path dir;
 
@@ -129,7 +133,7 @@ class ReleasedVersionsTest {
     void dataDirectoriesOfVersion030OpenWithAllData() throws Exception {
         unpack("0.3.0");
 
-        RecordedResponses responses = new RecordedResponses(dir, start("data").getFirst());
+        RecordedResponses responses = new RecordedResponses(dir, start("data"));
 
         responses.assertSectionMatches("always");
         responses.assertSectionMatches("after the backups");
@@ -141,7 +145,7 @@ class ReleasedVersionsTest {
         unpack("0.3.0");
         restore();
 
-        RecordedResponses responses = new RecordedResponses(dir, start("restored").getFirst());
+        RecordedResponses responses = new RecordedResponses(dir, start("restored"));
 
         responses.assertSectionMatches("always");
         responses.assertMapUpdateAndChangeFeedWork();
@@ -150,17 +154,89 @@ class ReleasedVersionsTest {
     @Test
     void exportOfVersion030IsImportedCompletely() throws Exception {
         unpack("0.3.0");
-        String url = start("imported").getFirst();
+        List<String> urls = start("imported");
 
-        CliResult.run("import-all", dir + "/dump", "--url", url).assertSuccess();
+        CliResult.run("import-all", dir + "/dump", "--url", urls.getFirst()).assertSuccess();
 
-        RecordedResponses responses = new RecordedResponses(dir, url);
-        responses.assertSameAfterImport();
+        RecordedResponses responses = new RecordedResponses(dir, urls);
+        responses.assertSameAfterImport("always");
         responses.assertMapUpdateAndChangeFeedWork();
     }
 
+    /**
+     * The directories were captured after {@code kill -9}. They have compressed values, logged
+     * patches of maps, a tombstone that n3 missed, and an index with multi-attribute keys.
+     */
+    @Test
+    void dataDirectoriesOfVersion040OpenWithAllData() throws Exception {
+        unpack("0.4.0");
+
+        RecordedResponses responses = new RecordedResponses(dir, start("data"));
+
+        responses.assertSectionMatches("always");
+        responses.assertSectionMatches("after the backups");
+        responses.assertLargeMapUpdatesAndChangeFeedWork();
+        responses.assertFencingTokenIncreases();
+    }
+
+    /** The nodes were killed during a network partition, after writes in both regions. */
+    @Test
+    @Tag("ci")
+    void twoRegionsOfVersion040OpenAndConverge() throws Exception {
+        unpack("0.4.0");
+
+        new RecordedResponses(dir, start("regions", 2, RECORDED_HTTP_PORT))
+                .awaitSectionMatches("regions");
+    }
+
+    @Test
+    @Tag("ci")
+    void backupsOfVersion040AreRestoredCompletely() throws Exception {
+        unpack("0.4.0");
+        restore();
+
+        RecordedResponses responses = new RecordedResponses(dir, start("restored"));
+
+        responses.assertSectionMatches("always");
+        responses.assertSectionMatches("in the backups");
+        responses.assertLargeMapUpdatesAndChangeFeedWork();
+        responses.assertFencingTokenIncreases();
+    }
+
+    /** A cluster backup contains neither versions nor locks. */
+    @Test
+    @Tag("ci")
+    void clusterBackupOfVersion040IsRestoredCompletely() throws Exception {
+        unpack("0.4.0");
+        String backup = dir + "/backup";
+        CliResult.run("restore-all", backup, "--check").assertSuccess();
+        List<String> urls = start("restored");
+
+        CliResult.run("restore-all", backup, "--work", dir + "/progress", "--url", urls.getFirst())
+                .assertSuccess();
+
+        RecordedResponses responses = new RecordedResponses(dir, urls);
+        responses.assertSectionMatchesExceptVersions("always");
+        responses.assertSectionMatchesExceptVersions("in the backups");
+        responses.assertLargeMapUpdatesAndChangeFeedWork();
+    }
+
+    @Test
+    @Tag("ci")
+    void exportOfVersion040IsImportedCompletely() throws Exception {
+        unpack("0.4.0");
+        List<String> urls = start("imported");
+
+        CliResult.run("import-all", dir + "/dump", "--url", urls.getFirst()).assertSuccess();
+
+        RecordedResponses responses = new RecordedResponses(dir, urls);
+        responses.assertSameAfterImport("always");
+        responses.assertSameAfterImport("in the backups");
+        responses.assertLargeMapUpdatesAndChangeFeedWork();
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"0.2.0", "0.3.0"})
+    @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0"})
     void anExportFromReleasedBackupsHasTheKeysOfTheReleasedExport(String version)
             throws IOException {
         unpack(version);
@@ -199,10 +275,17 @@ class ReleasedVersionsTest {
 
     /** Starts three nodes on the directory, and returns their URLs. */
     private List<String> start(String directory) throws StartException, InterruptedException {
+        return start(directory, 1, NodeUnderTest.freePorts(3).getFirst());
+    }
+
+    /** Starts three nodes in each region. */
+    private List<String> start(String directory, int regions, int firstPort)
+            throws StartException, InterruptedException {
         LocalCluster cluster =
                 new LocalCluster(
                         3,
-                        NodeUnderTest.freePorts(3).getFirst(),
+                        regions,
+                        firstPort,
                         dir.resolve(directory),
                         Settings.defaults(),
                         new HostContext(1, "test", crashes::add));
