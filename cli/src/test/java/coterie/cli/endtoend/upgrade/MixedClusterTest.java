@@ -206,10 +206,20 @@ class MixedClusterTest {
         }
     }
 
-    /** The load also includes maps and a change feed. */
     @Test
     void version030IsUpgradedNodeByNodeAndCanBeRolledBackWhileTheUpgradeIsHeld() throws Exception {
-        String releasedClassPath = ReleasedBuild.classPath("0.3.0", "target/launcher/node");
+        assertRollingUpgradeAndRollback("0.3.0", ClusterVersion.V0_3);
+    }
+
+    @Test
+    void version040IsUpgradedNodeByNodeAndCanBeRolledBackWhileTheUpgradeIsHeld() throws Exception {
+        assertRollingUpgradeAndRollback("0.4.0", ClusterVersion.V0_4);
+    }
+
+    /** The load also includes maps and a change feed. */
+    private void assertRollingUpgradeAndRollback(String release, ClusterVersion releasedVersion)
+            throws Exception {
+        String releasedClassPath = ReleasedBuild.classPath(release, "target/launcher/node");
         try (PartitionableCluster cluster =
                 new PartitionableCluster(directory, 3, 5, "--anti-entropy.interval=30s")) {
             IntStream.of(0, 1, 2, 4).forEach(node -> cluster.setClassPath(node, releasedClassPath));
@@ -234,7 +244,7 @@ class MixedClusterTest {
                 restart(cluster, load, 2, null);
                 restart(cluster, load, 1, null);
                 assertTablesAndExpiryWork(cluster);
-                assertLocalQuorumsAreRejected(cluster.client(0));
+                assertLocalQuorumsRequireVersion04(cluster.client(0), releasedVersion);
                 restart(cluster, load, 1, releasedClassPath);
                 awaitSafe(cluster);
                 assertTablesAndExpiryWork(cluster);
@@ -256,7 +266,9 @@ class MixedClusterTest {
             assertThat(joining.exitStatus()).isNotZero();
             assertThat(cluster.getJson(0, "/v1/cluster").path("members")).hasSize(4);
             assertOldVersionCannotStart(
-                    cluster, releasedClassPath, "supports only formats up to 4");
+                    cluster,
+                    releasedClassPath,
+                    "supports only formats up to " + releasedVersion.directoryFormat());
         }
     }
 
@@ -345,12 +357,14 @@ class MixedClusterTest {
                 .hasMessageContaining("once the upgrade is final");
     }
 
-    private static void assertLocalQuorumsAreRejected(ApiClient node) {
+    private static void assertLocalQuorumsRequireVersion04(ApiClient node, ClusterVersion version) {
+        boolean isSupported = version.isAtLeast(ClusterVersion.V0_4);
         Map<String, String> local = Map.of("Coterie-Quorum", "local");
-        assertThat(node.request("PUT", "/v1/kv/b/k", local, new byte[1]).status()).isEqualTo(503);
+        assertThat(node.request("PUT", "/v1/kv/b/k", local, new byte[1]).status())
+                .isEqualTo(isSupported ? 204 : 503);
         byte[] properties = "{\"quorum\":\"local\"}".getBytes(UTF_8);
         assertThat(node.request("PUT", "/v1/buckets/near", Map.of(), properties).status())
-                .isEqualTo(503);
+                .isEqualTo(isSupported ? 200 : 503);
     }
 
     private static String incrementAndGetStderr(PartitionableCluster cluster) {
