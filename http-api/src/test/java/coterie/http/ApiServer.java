@@ -313,7 +313,8 @@ public final class ApiServer implements AutoCloseable {
                                     0,
                                     0,
                                     false,
-                                    hasDiskFailure)));
+                                    hasDiskFailure,
+                                    null)));
         }
     }
 

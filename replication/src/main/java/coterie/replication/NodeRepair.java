@@ -73,7 +73,24 @@ public final class NodeRepair {
                 });
     }
 
-    /** The progress of the scan for corrupt records. */
+    /** Starts a pass of the scrub on all shards, and then calls back on one of their mailboxes. */
+    public void startScrub(Runnable onStarted) {
+        startScrub(0, onStarted);
+    }
+
+    private void startScrub(int shard, Runnable onStarted) {
+        shards.get(shard)
+                .post(() -> {
+                    shards.get(shard).scrub().startUrgentPass();
+                    if (shard + 1 == shards.size()) {
+                        onStarted.run();
+                    } else {
+                        startScrub(shard + 1, onStarted);
+                    }
+                });
+    }
+
+    /** The progress of the scan for corruption. */
     public ScrubStatus scrubStatus() {
         return shards.stream()
                 .map(shard -> shard.scrub().status())

@@ -89,7 +89,7 @@ public final class Shard {
         this.tombstoneCollector =
                 new TombstoneCollector(context, antiEntropy, prunedEntries, partitions);
         this.repairResponder = new RepairResponder(repair, antiEntropy, tombstoneCollector);
-        this.scrub = new Scrub(context, lostWritesTracker, partitions);
+        this.scrub = new Scrub(context, lostWritesTracker, strongShard::repairCorruptRegister);
         this.expiry = ExpiryLoop.forOrdinaryKeys(context);
         this.transfers = new Transfers(repair, partitions);
         this.reporting = new MemberReportService(context, dependencies.mailbox());
@@ -119,8 +119,8 @@ public final class Shard {
         if (!context.rings().adopt(metadata)) {
             strongShard.onMetadataChanged();
         } else {
-            strongShard.onRingChanged(); // must run before anything can report that fetching is
-            // complete
+            // Must run before anything can report that fetching is complete.
+            strongShard.onRingChanged();
             context.engine().setRegionCount(context.rings().readRing().regions().size());
             antiEntropy.onRingChanged();
             tombstoneCollector.onRingChanged();

@@ -168,6 +168,23 @@ public interface StorageEngine {
      */
     void rehash(Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener);
 
+    /** Whether a disk failure or corruption has stopped the shard. Thread-safe. */
+    boolean isStopped();
+
+    /** Returns the corruption that has stopped the shard, or null. Thread-safe. */
+    @Nullable ShardCorruption corruption();
+
+    /**
+     * False while rows that an older release or a restore stored still lack their checksums.
+     * Thread-safe.
+     */
+    boolean hasAllChecksums();
+
+    /**
+     * Returns whether a commit would survive the loss of the commit log. If not, starts a flush.
+     */
+    boolean ensureFlushed(long commit);
+
     /** Returns current counts and sizes. It is cheap enough to call every second. */
     StorageStatistics statistics();
 

@@ -1,5 +1,7 @@
 package coterie.storage;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The size of a shard's store, and its counters since it was opened.
  *
@@ -18,6 +20,7 @@ package coterie.storage;
  * @param hintBytes the sum of their {@link Hint#accountedBytes}
  * @param full whether writes are rejected because the disk or the map is full
  * @param stopped whether the shard has stopped serving because its disk failed
+ * @param corruption see {@link StorageEngine#corruption}
  */
 public record StorageStatistics(
         long keys,
@@ -33,4 +36,5 @@ public record StorageStatistics(
         long hints,
         long hintBytes,
         boolean full,
-        boolean stopped) {}
+        boolean stopped,
+        @Nullable ShardCorruption corruption) {}

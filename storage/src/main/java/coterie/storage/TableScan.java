@@ -18,4 +18,5 @@ public sealed interface TableScan<P>
                 RegisterListing,
                 RangeScan,
                 ChangeScan,
-                StampScan {}
+                StampScan,
+                ScrubScan {}

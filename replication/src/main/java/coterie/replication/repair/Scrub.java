@@ -1,24 +1,26 @@
 package coterie.replication.repair;
 
 import coterie.replication.quorum.replica.LostWritesTracker;
-import coterie.replication.shard.BackgroundBudget;
+import coterie.replication.shard.CorruptKeys;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.PartitionScanner;
 import coterie.replication.shard.ShardContext;
-import coterie.ring.HashRange;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.Page;
-import coterie.storage.Scan;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
+import coterie.storage.RegisterRow;
+import coterie.storage.ScrubScan;
+import coterie.storage.table.RowKeys;
+import coterie.storage.table.ShardTable;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Periodically reads every record, slowly, to detect corruption while the other replicas still have
- * the data. A record is recovered from them if it fails its checksum, or is still unverified after
- * an earlier failure.
+ * Periodically reads every page and row, slowly, to detect corruption while the other replicas
+ * still have the data. A record or register is recovered from them if it fails its checksum, or is
+ * still unverified after an earlier failure. Rows without checksums get theirs after a pass has
+ * found them consistent.
  *
  * <p>While clients keep the shard busy, the scrub runs only fast enough for one pass a day. If the
  * store is larger than memory, it competes with clients for the disk and the page cache.
@@ -39,94 +41,191 @@ public final class Scrub {
      */
     static final long MAX_INITIAL_DELAY_NANOS = 60_000_000_000L;
 
-    private static final int PAGE_RECORDS = 256;
-    private static final long PAGE_BYTES = 256L << 10;
     private static final long SECOND_NANOS = 1_000_000_000L;
+
+    /** Adding checksums may have to wait for days, until an upgrade is final. */
+    private static final long CHECKSUM_RETRY_NANOS = 10 * SECOND_NANOS;
 
     private final ShardContext shard;
     private final LostWritesTracker lostWritesTracker;
-    private final List<PartitionId> partitions;
-    private long passStartNanos;
-    private volatile ScrubStatus status = new ScrubStatus(0, 0, 0);
+    private final CorruptKeys corruptRegisters;
 
+    /**
+     * The records are read from here on first, so that a node that restarts often reaches all of
+     * them.
+     */
+    private byte[] firstRecordKey = new byte[Short.BYTES];
+
+    private @Nullable Pass currentPass;
+    private volatile Progress progress = new Progress(false, 0, 0, 0);
+    private volatile long passes;
+    private volatile long finishedAtMillis;
+
+    /**
+     * @param untracked the corrupt rows that did not fit into their {@link CorruptKeys}
+     */
+    private record Progress(boolean isRunning, long rows, long corrupt, long untracked) {}
+
+    /**
+     * @param repairRegister starts the repair of a strong key
+     */
     public Scrub(
-            ShardContext shard, LostWritesTracker lostWritesTracker, List<PartitionId> partitions) {
+            ShardContext shard, LostWritesTracker lostWritesTracker, Consumer<Key> repairRegister) {
         this.shard = shard;
         this.lostWritesTracker = lostWritesTracker;
-        this.partitions = new ArrayList<>(partitions);
+        this.corruptRegisters =
+                new CorruptKeys(
+                        shard.environment(),
+                        (key, onWhole) ->
+                                shard.engine()
+                                        .readRegister(
+                                                key,
+                                                (_, row) -> {
+                                                    if (row instanceof RegisterRow.Corrupt) {
+                                                        repairRegister.accept(key);
+                                                    } else {
+                                                        onWhole.run();
+                                                    }
+                                                }));
     }
 
-    /**
-     * Schedules the first pass. It starts at a random partition, because a node that restarts often
-     * would otherwise never reach its last partitions.
-     */
+    /** Schedules the first pass. */
     public void start() {
         long pauseNanos = shard.environment().random().nextLong(MAX_INITIAL_DELAY_NANOS);
-        Collections.rotate(partitions, Math.floorMod(pauseNanos, Math.max(1, partitions.size())));
-        shard.environment().schedule(pauseNanos, this::beginPass);
+        int partitions = shard.rings().readRing().partitioner().partitions();
+        firstRecordKey = RowKeys.partition(PartitionId.of(Math.floorMod(pauseNanos, partitions)));
+        shard.environment()
+                .schedule(
+                        pauseNanos,
+                        () -> {
+                            if (currentPass == null) {
+                                new Pass(false).begin();
+                            }
+                        });
     }
 
-    private void beginPass() {
-        passStartNanos = shard.environment().nanos();
-        scrubPartitionsFrom(0);
+    /** Replaces any running pass with one that only the background budget limits. */
+    public void startUrgentPass() {
+        new Pass(true).begin();
     }
 
-    /** Reads the partitions from this index on. */
-    private void scrubPartitionsFrom(int index) {
-        if (index == partitions.size()) {
-            status = new ScrubStatus(status.passes() + 1, status.records(), status.corrupt());
-            long elapsedNanos = shard.environment().nanos() - passStartNanos;
-            shard.environment().schedule(Math.max(0, DAY_NANOS - elapsedNanos), this::beginPass);
-            return;
+    private final class Pass {
+        private final boolean isUrgent;
+        private final long startNanos = shard.environment().nanos();
+        private final long shardBytes = Math.max(1, shard.engine().statistics().usedBytes());
+        private final Deque<ScrubScan> sections = new ArrayDeque<>();
+        private long untracked;
+
+        Pass(boolean isUrgent) {
+            this.isUrgent = isUrgent;
         }
-        PartitionId partition = partitions.get(index);
-        HashRange range = shard.rings().readRing().partitioner().range(partition);
-        PartitionScanner<Scan.Entry> pages =
-                new PartitionScanner<>(
-                        shard,
-                        after -> new Scan(partition, after, PAGE_RECORDS, PAGE_BYTES),
-                        () -> true);
-        pages.run(
-                (page, next) ->
-                        next.accept(
-                                check(
-                                        page,
-                                        fractionBetween(
-                                                range, pages.position(), page.resumeAfter()))),
-                () -> scrubPartitionsFrom(index + 1));
-    }
 
-    /** Checks a page, and returns the pause after it in nanoseconds. */
-    private long check(Page<Scan.Entry, Key> page, double partitionFraction) {
-        int corrupt = 0;
-        for (Scan.Entry entry : page.entries()) {
-            if (!entry.lookup().verified()) {
-                corrupt++;
-                shard.recordEvent(Event.SCRUB_FOUND_CORRUPTION);
-                lostWritesTracker.recoverRecord(entry.key());
+        void begin() {
+            currentPass = this;
+            progress = new Progress(true, 0, 0, progress.untracked());
+            if (!shard.engine().hasAllChecksums()) {
+                // The comparison with the indexes follows pages in any order.
+                addAllTables(ScrubScan.Action.CHECK_PAGES);
+            }
+            ScrubScan records = new ScrubScan(ScrubScan.Action.CHECK_ROWS, ShardTable.RECORDS);
+            sections.add(records.continuedAt(firstRecordKey));
+            ShardTable.CHECKSUMMED.forEach(table ->
+                    sections.add(
+                            new ScrubScan(
+                                    ScrubScan.Action.CHECK_ROWS,
+                                    table,
+                                    new byte[1],
+                                    table == ShardTable.RECORDS ? firstRecordKey : null)));
+            step();
+        }
+
+        private void addAllTables(ScrubScan.Action action) {
+            ShardTable.CHECKSUMMED.forEach(table -> sections.add(new ScrubScan(action, table)));
+        }
+
+        private void step() {
+            if (sections.isEmpty() && progress.isRunning()) {
+                finish();
+            }
+            if (!sections.isEmpty() && !shard.engine().isStopped()) {
+                shard.engine()
+                        .scan(
+                                sections.getFirst(),
+                                result -> {
+                                    if (currentPass == this) {
+                                        onStep(result);
+                                    }
+                                });
             }
         }
-        status =
-                new ScrubStatus(
-                        status.passes(),
-                        status.records() + page.entries().size(),
-                        status.corrupt() + corrupt);
-        long bytes = BackgroundBudget.readCostBytes(page);
-        long pauseNanos =
-                pageDurationNanos(
-                        bytes,
-                        shard.budget().isShardBusy() ? partitionFraction / partitions.size() : 0);
-        return Math.max(pauseNanos, shard.budget().spend(bytes));
-    }
 
-    /**
-     * Estimates the fraction of a partition's records between two keys, where null means the
-     * partition's start or end. Records are ordered by hash, and hashes are uniformly distributed.
-     */
-    static double fractionBetween(HashRange range, @Nullable Key from, @Nullable Key to) {
-        long first = from == null ? range.first() : from.hash();
-        long last = to == null ? range.last() : to.hash();
-        return (double) ((last - first) >>> 1) / ((range.last() - range.first()) >>> 1);
+        private void onStep(ScrubScan.@Nullable Result result) {
+            if (result == null) {
+                schedule(progress.isRunning() ? SECOND_NANOS : CHECKSUM_RETRY_NANOS, this::step);
+                return;
+            }
+            ScrubScan section = sections.removeFirst();
+            if (result.next() != null && !Arrays.equals(result.next(), section.end())) {
+                sections.addFirst(section.continuedAt(result.next()));
+            }
+            if (progress.isRunning()) {
+                result.corruptKeys().forEach(key -> repair(section.table(), key));
+                progress =
+                        new Progress(
+                                true,
+                                progress.rows() + result.rows(),
+                                progress.corrupt() + result.corruptKeys().size(),
+                                Math.max(untracked, progress.untracked()));
+            }
+            boolean mayTakeADay =
+                    shard.budget().isShardBusy()
+                            && shard.engine().hasAllChecksums()
+                            && progress.untracked() == 0;
+            long pauseNanos =
+                    isUrgent
+                            ? 0
+                            : pageDurationNanos(
+                                    result.bytes(),
+                                    mayTakeADay ? (double) result.bytes() / shardBytes : 0);
+            schedule(Math.max(pauseNanos, shard.budget().spend(result.bytes())), this::step);
+        }
+
+        /** Hinted handoff replaces a corrupt hint with a pending repair. */
+        private void repair(ShardTable table, Key key) {
+            shard.recordEvent(Event.SCRUB_FOUND_CORRUPTION);
+            if (table == ShardTable.RECORDS) {
+                lostWritesTracker.recoverRecord(key);
+                untracked += lostWritesTracker.corruptRecords().add(key) ? 0 : 1;
+            } else if (table == ShardTable.REGISTERS) {
+                untracked += corruptRegisters.add(key) ? 0 : 1;
+            }
+        }
+
+        @SuppressWarnings("NonAtomicVolatileUpdate") // only the shard's mailbox writes
+        private void finish() {
+            passes++;
+            finishedAtMillis = shard.environment().wallMillis();
+            progress = new Progress(false, progress.rows(), progress.corrupt(), untracked);
+            long untilDueNanos = startNanos + DAY_NANOS - shard.environment().nanos();
+            if (!shard.engine().hasAllChecksums()) {
+                addAllTables(ScrubScan.Action.ADD_CHECKSUMS);
+                untilDueNanos = DAY_NANOS;
+            }
+            schedule(
+                    untracked > 0 ? MAX_INITIAL_DELAY_NANOS : Math.max(0, untilDueNanos),
+                    () -> new Pass(false).begin());
+        }
+
+        private void schedule(long delayNanos, Runnable task) {
+            shard.environment()
+                    .schedule(
+                            delayNanos,
+                            () -> {
+                                if (currentPass == this) {
+                                    task.run();
+                                }
+                            });
+        }
     }
 
     /**
@@ -142,6 +241,16 @@ public final class Scrub {
 
     /** Thread-safe. */
     public ScrubStatus status() {
-        return status;
+        Progress current = progress;
+        return new ScrubStatus(
+                current.isRunning() && !shard.engine().isStopped(),
+                passes,
+                current.rows(),
+                current.corrupt(),
+                current.untracked()
+                        + corruptRegisters.count()
+                        + lostWritesTracker.corruptRecords().count(),
+                finishedAtMillis,
+                shard.engine().hasAllChecksums());
     }
 }

@@ -254,9 +254,16 @@ public final class TombstoneCollector {
         return counterCompactor;
     }
 
+    /**
+     * Until a tombstone is flushed, the tables still hold its value, which a lost log would
+     * uncover.
+     */
     private boolean isCoveredByPurgeProof(PartitionId partition, long commit) {
         PurgeProof proof = proofs.get(partition);
-        return proof != null && shard.placement().isRebalanceComplete() && proof.covers(commit);
+        return proof != null
+                && shard.placement().isRebalanceComplete()
+                && proof.covers(commit)
+                && shard.engine().ensureFlushed(commit);
     }
 
     private boolean canPurge(PartitionId partition, TombstoneScan.Entry entry) {

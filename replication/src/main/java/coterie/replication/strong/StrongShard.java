@@ -288,6 +288,12 @@ public final class StrongShard {
         sweeps.scheduleRound();
     }
 
+    /** Schedules a sweep of a register that has failed its checksum. */
+    public void repairCorruptRegister(Key key) {
+        sweeps.markDirty(shard.rings().partitionOf(key), key);
+        sweeps.scheduleRound();
+    }
+
     /** Called at the start of each anti-entropy round. */
     public void startRepairRound() {
         sweeps.startRound();

@@ -218,6 +218,11 @@ public final class ScriptedCluster {
         runHistories.remove(id(name));
     }
 
+    /** Replaces a stopped node's shard with an empty one, and keeps its other files. */
+    public void setShardAside(String name) {
+        disks.remove(id(name));
+    }
+
     /** Corrupts the node's record of the key, or its register if there is no record. */
     public void corrupt(String name, Key key) {
         if (runningNodes.containsKey(id(name))) {

@@ -4,15 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import coterie.replication.ShardFixture;
-import coterie.ring.HashRange;
-import coterie.ring.Key;
-import coterie.ring.PartitionId;
-import coterie.ring.Partitioner;
-import coterie.storage.Scan;
 import coterie.storage.version.Content;
-import java.util.List;
-import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -36,11 +28,7 @@ class ScrubTest {
                     ShardFixture.key(i),
                     ShardFixture.siblingsWithCounter(1, new Content("a/b", new byte[VALUE_BYTES])));
         }
-        Scrub scrub =
-                new Scrub(
-                        fixture.n1().context(),
-                        fixture.n1().lostWritesTracker(),
-                        fixture.ring().partitioner().all());
+        Scrub scrub = new Scrub(fixture.n1().context(), fixture.n1().lostWritesTracker(), _ -> {});
         simulateSecond(fixture, requestsPerSecond);
         simulateSecond(fixture, requestsPerSecond);
         scrub.start();
@@ -48,10 +36,10 @@ class ScrubTest {
         int seconds = 0;
         while (scrub.status().passes() == 0) {
             simulateSecond(fixture, requestsPerSecond);
-            seconds += scrub.status().records() > 0 ? 1 : 0;
+            seconds += scrub.status().rows() > 0 ? 1 : 0;
         }
 
-        assertThat(scrub.status().records()).isEqualTo(KEYS);
+        assertThat(scrub.status().rows()).isGreaterThanOrEqualTo(KEYS);
         assertThat(seconds).isBetween(minSeconds, maxSeconds);
     }
 
@@ -72,27 +60,5 @@ class ScrubTest {
                                 * Scrub.pageDurationNanos(STEP_BYTES, 1.0 / steps)
                                 / Scrub.DAY_NANOS)
                 .isCloseTo(1, within(.001));
-    }
-
-    @Test
-    void keyHashEstimatesTheFractionOfThePartitionScanned() {
-        for (int partitions : new int[] {1, 4}) {
-            Partitioner partitioner = new Partitioner(partitions);
-            PartitionId last = partitioner.all().getLast();
-            HashRange range = partitioner.range(last);
-            List<Key> keys =
-                    IntStream.range(0, 20_000)
-                            .mapToObj(ShardFixture::key)
-                            .filter(key -> partitioner.of(key).equals(last))
-                            .sorted(Scan.ORDER)
-                            .toList();
-            Key firstQuartileKey = keys.get(keys.size() / 4);
-
-            assertThat(Scrub.fractionBetween(range, null, firstQuartileKey))
-                    .isCloseTo(.25, within(.03));
-            assertThat(Scrub.fractionBetween(range, firstQuartileKey, null))
-                    .isCloseTo(.75, within(.03));
-            assertThat(Scrub.fractionBetween(range, null, null)).isOne();
-        }
     }
 }

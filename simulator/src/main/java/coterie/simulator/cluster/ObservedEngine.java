@@ -16,6 +16,7 @@ import coterie.storage.RecordLookup;
 import coterie.storage.RegisterReadListener;
 import coterie.storage.RegisterRowUpdate;
 import coterie.storage.RegisterUpdateListener;
+import coterie.storage.ShardCorruption;
 import coterie.storage.Slot;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;
@@ -352,6 +353,26 @@ final class ObservedEngine implements StorageEngine {
     @Override
     public boolean mayHaveLostData() {
         return engine.mayHaveLostData();
+    }
+
+    @Override
+    public boolean isStopped() {
+        return engine.isStopped();
+    }
+
+    @Override
+    public @Nullable ShardCorruption corruption() {
+        return engine.corruption();
+    }
+
+    @Override
+    public boolean hasAllChecksums() {
+        return engine.hasAllChecksums();
+    }
+
+    @Override
+    public boolean ensureFlushed(long commit) {
+        return engine.ensureFlushed(commit);
     }
 
     @Override

@@ -6,10 +6,12 @@ import coterie.storage.Listing;
 import coterie.storage.RangeScan;
 import coterie.storage.RegisterListing;
 import coterie.storage.Scan;
+import coterie.storage.ScrubScan;
 import coterie.storage.TableScan;
 import coterie.storage.table.ChangeIndexRows;
 import coterie.storage.table.SideTableReader;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +26,7 @@ final class BackgroundReader {
     private final EngineRuntime runtime;
     private final Partitioner partitioner;
     private final DotSequence dotSequence;
+    private final RowScrubber scrubber;
 
     BackgroundReader(
             Tables tables,
@@ -31,7 +34,9 @@ final class BackgroundReader {
             Writer writer,
             EngineRuntime runtime,
             Partitioner partitioner,
-            DotSequence dotSequence) {
+            DotSequence dotSequence,
+            RowScrubber scrubber) {
+        this.scrubber = scrubber;
         this.partitioner = partitioner;
         this.dotSequence = dotSequence;
         this.tables = tables;
@@ -50,7 +55,7 @@ final class BackgroundReader {
                         && runtime.submitBackgroundRead(
                                 scan instanceof RangeScan,
                                 () -> {
-                                    P page = tryReadPage(scan, onCorruptHint);
+                                    P page = tryRead(() -> readPage(scan, onCorruptHint));
                                     runtime.post(() -> listener.accept(page));
                                 });
         if (!isScheduled) {
@@ -58,13 +63,23 @@ final class BackgroundReader {
         }
     }
 
-    private <P> @Nullable P tryReadPage(
-            TableScan<P> scan, SideTableReader.UnreadableHintListener onCorruptHint) {
+    /** See {@link Engine#enableChecksums}. */
+    void enableChecksums() {
+        if (scrubber.allowChecksums()) {
+            boolean _ =
+                    runtime.submitBackgroundRead(
+                            false, () -> tryRead(scrubber::addChecksumsIfSmall));
+        }
+    }
+
+    private <P> @Nullable P tryRead(Supplier<@Nullable P> read) {
         if (writer.isTerminated()) {
             return null;
         }
         try {
-            return readPage(scan, onCorruptHint);
+            return read.get();
+        } catch (CorruptShardException e) {
+            tables.reportFatalCorruption(e);
         } catch (ClosedStoreException _) {
             runtime.logger().log(System.Logger.Level.DEBUG, "closed while reading");
         } catch (RuntimeException e) {
@@ -91,6 +106,7 @@ final class BackgroundReader {
             TableScan<P> scan, SideTableReader.UnreadableHintListener onCorruptHint) {
         RangeReader ranges = new RangeReader(tables, buffers);
         return switch (scan) {
+            case ScrubScan step -> (P) scrubber.run(step);
             case Listing listing -> (P) ranges.keys(listing);
             case RegisterListing listing -> (P) ranges.registers(listing);
             case RangeScan.OfRecords range -> (P) ranges.records(range);

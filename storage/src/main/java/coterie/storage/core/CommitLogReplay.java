@@ -4,9 +4,13 @@ import coterie.ring.Partitioner;
 import coterie.storage.RecordLookup;
 import coterie.storage.StoredRecord;
 import coterie.storage.binary.MalformedException;
+import coterie.storage.codec.KeyCodec;
+import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.log.CommitLog;
+import coterie.storage.log.LogMark;
 import coterie.storage.log.LogTail;
 import coterie.storage.table.RegisterRowReader;
+import coterie.storage.table.Row;
 import coterie.storage.table.ShardTable;
 import coterie.storage.table.SideTableReader;
 import coterie.storage.version.Siblings;
@@ -71,31 +75,54 @@ final class CommitLogReplay {
      * Replays the unflushed entries, and returns the recovered state.
      *
      * @throws IOException if the log cannot be read, or the disk is full
+     * @throws CorruptShardException if the tables lack entries that the log has released
      */
     ShardState recover() throws IOException {
         ShardState storedState = tables.readState();
-        if (storedState != null && storedState.isCleanShutdown()) {
+        requireReleasedEntries(storedState);
+        if (storedState == null) {
+            return new ShardState(0, 0, false, 0, true, 0);
+        }
+        if (storedState.isCleanShutdown()) {
             treeRecovery.recoverAfterShutdown(storedState);
             return storedState;
         }
-        LogTail tail =
-                storedState == null
-                        ? commitLog.latestTail()
-                        : commitLog.tail(storedState.runId(), storedState.commitNumber());
+        LogTail tail = commitLog.tail(storedState.runId(), storedState.commitNumber());
         tail.sync();
-        if (storedState != null) {
-            treeRecovery.recoverAfterCrash(storedState, tail);
-        }
+        treeRecovery.recoverAfterCrash(storedState, tail);
         ShardState lastState = replay(tail, storedState);
-        if (storedState != null && lastState != null) {
-            if (lastState.runId() != storedState.runId()) {
-                treeRecovery.discard();
-            }
-            return lastState;
+        if (lastState.runId() != storedState.runId()) {
+            treeRecovery.discard();
         }
-        return hasPartitionRows()
-                ? commit(lastState, stateAfterDataLoss(lastState), true)
-                : stateAfterDataLoss(lastState);
+        return lastState;
+    }
+
+    /**
+     * Older tables, and the released entries that happen to survive, may hold values that have been
+     * purged since.
+     */
+    private void requireReleasedEntries(@Nullable ShardState storedState) {
+        LogMark mark = commitLog.markAtStart();
+        if (storedState == null
+                && (commitLog.wasUsed() || tables.usage(Reader.WRITER).records() > 0)) {
+            throw new CorruptShardException("it has lost the shard's state");
+        }
+        if (storedState != null && mark != null && storedState.commitNumber() < mark.released()) {
+            throw new CorruptShardException(
+                    "it has gone back from commit %s to commit %s"
+                            .formatted(mark.released(), storedState.commitNumber()));
+        }
+    }
+
+    /**
+     * A crash can tear the last entry, but not one that the mark or a started flush shows to be
+     * synced.
+     */
+    private boolean mayLackSyncedEntries(long lastEntry) {
+        LogMark mark = commitLog.markAtStart();
+        // Older releases and restores leave no mark, but no checksums either.
+        return lastEntry < tables.readPartialFlushCommit()
+                || (mark == null ? tables.checksums().isEnabled() : lastEntry < mark.synced());
     }
 
     /** The Merkle trees, after {@link #recover}. */
@@ -103,38 +130,21 @@ final class CommitLogReplay {
         return treeRecovery.trees();
     }
 
-    private boolean hasPartitionRows() {
-        try (ReadView view = tables.writerView().open()) {
-            return partitioner.all().stream()
-                    .anyMatch(partition ->
-                            view.get(
-                                            ShardTable.REGISTERS,
-                                            RegisterRowReader.partitionRowKey(partition))
-                                    != null);
-        }
-    }
-
     /**
-     * Returns the state for a shard that is new, or whose state or log is corrupt. Its counters
-     * continue from the highest sequence or commit number in the tables, which may contain rows
-     * from lost log entries.
+     * Returns the state for a shard whose log is corrupt. Its counters continue from the highest
+     * sequence or commit number in the tables, which may contain rows from lost log entries.
      */
-    private ShardState stateAfterDataLoss(@Nullable ShardState lastState) {
+    private ShardState stateAfterDataLoss(ShardState lastState) {
         long highestCounter;
         try (ReadView view = tables.writerView().open()) {
             highestCounter = SideTableReader.maxStoredSequenceNumber(view);
         }
-        if (lastState != null) {
-            highestCounter =
-                    Math.max(
-                            highestCounter,
-                            Math.max(lastState.sequence(), lastState.commitNumber()));
-        }
+        highestCounter =
+                Math.max(highestCounter, Math.max(lastState.sequence(), lastState.commitNumber()));
         return new ShardState(0, highestCounter, false, highestCounter, true, 0);
     }
 
-    private @Nullable ShardState replay(LogTail tail, @Nullable ShardState storedState)
-            throws IOException {
+    private ShardState replay(LogTail tail, ShardState storedState) throws IOException {
         ShardState lastState = storedState;
         boolean isCorrupt = tail.hasGap();
         for (long entryNumber : tail.entryNumbers()) {
@@ -144,7 +154,7 @@ final class CommitLogReplay {
                                 tail.read(entryNumber),
                                 this::expandDelta,
                                 this::applyPatch,
-                                memtable::put);
+                                tail.hasGap() ? this::putAndList : memtable::put);
             } catch (MalformedException e) {
                 logger.log(
                         System.Logger.Level.ERROR,
@@ -152,20 +162,16 @@ final class CommitLogReplay {
                         e);
                 isCorrupt = true;
             }
-            if (lastState != null && memtable.bytes() >= maxMemtableBytes) {
+            if (memtable.bytes() >= maxMemtableBytes) {
                 storeRows(lastState);
             }
         }
-        isCorrupt |= hasIncompleteDelta;
-        // A crash can normally tear the last entry. But an entry whose flush had started was
-        // synced, so its absence is corruption.
-        isCorrupt |=
-                lastState != null && lastState.commitNumber() < tables.readPartialFlushCommit();
-        if (lastState == null || (tail.entryNumbers().isEmpty() && !isCorrupt)) {
+        isCorrupt |= hasIncompleteDelta || mayLackSyncedEntries(lastState.commitNumber());
+        if (tail.entryNumbers().isEmpty() && !isCorrupt) {
             return lastState;
         }
         if (isCorrupt) {
-            tables.corruptionCount().increment();
+            tables.corruptionCount().incrementAndGet();
             logger.log(
                     System.Logger.Level.ERROR,
                     "the commit log is corrupt, and this node may have lost acknowledged writes; it"
@@ -176,10 +182,17 @@ final class CommitLogReplay {
                 "replayed "
                         + tail.entryNumbers().size()
                         + " groups of updates from the commit log");
-        return commit(
-                lastState,
-                isCorrupt ? stateAfterDataLoss(lastState) : lastState,
-                isCorrupt || storedState == null);
+        return commit(lastState, isCorrupt);
+    }
+
+    /** Only a key's first entry has its listing row, and that entry may be the lost one. */
+    private void putAndList(ShardTable table, byte[] key, @Nullable ByteBuffer value)
+            throws MalformedException {
+        memtable.put(table, key, value);
+        ShardTable listing = RowRules.listingOf(table, key);
+        if (listing != null && value != null) {
+            memtable.put(listing, KeyCodec.listingKeyOf(key), Row.EMPTY.buffer());
+        }
     }
 
     /**
@@ -218,8 +231,7 @@ final class CommitLogReplay {
      * Stores the buffered rows, and then the state. The old state remains until the end, so that a
      * restart after another crash finds the same entries and detects the same corruption.
      */
-    private ShardState commit(@Nullable ShardState lastState, ShardState state, boolean isCorrupt)
-            throws IOException {
+    private ShardState commit(ShardState lastState, boolean isCorrupt) throws IOException {
         if (isCorrupt) {
             partitioner
                     .all()
@@ -230,20 +242,19 @@ final class CommitLogReplay {
                                     null));
         }
         storeRows(lastState);
-        ShardState storedState = isCorrupt ? state.withPossibleDataLoss() : state;
-        retryIfDiskFull(() -> tables.commitState(storedState));
+        ShardState storedState = isCorrupt ? stateAfterDataLoss(lastState) : lastState;
+        retryIfDiskFull(
+                () -> tables.write(storedState, isCorrupt ? CommitLogReplay::dropHints : _ -> {}));
         return storedState;
     }
 
     /**
-     * @param lastState the state after the last buffered entry, or null if there was none
+     * @param lastState the state after the last buffered entry
      */
-    private void storeRows(@Nullable ShardState lastState) throws IOException {
+    private void storeRows(ShardState lastState) throws IOException {
         Memtable.Batch batch = memtable.batch();
         long partialFlushCommit =
-                Math.max(
-                        tables.readPartialFlushCommit(),
-                        lastState == null ? 0 : lastState.commitNumber());
+                Math.max(tables.readPartialFlushCommit(), lastState.commitNumber());
         for (int storedRows = 0; storedRows < batch.size(); ) {
             int from = storedRows;
             int to = batch.chunkEnd(from, MAX_BATCH_BYTES);
@@ -253,6 +264,12 @@ final class CommitLogReplay {
             storedRows = to;
         }
         memtable = new Memtable(hash);
+    }
+
+    /** The lost entries may have removed a hint, whose value has been deleted and purged since. */
+    private static void dropHints(SortedTables.Transaction transaction) {
+        transaction.clear(ShardTable.HINTS);
+        transaction.clear(ShardTable.HINT_ORDER);
     }
 
     private void retryIfDiskFull(EngineRuntime.DiskTask commit) throws IOException {

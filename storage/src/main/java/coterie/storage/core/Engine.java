@@ -14,6 +14,8 @@ import coterie.storage.RecordLookup;
 import coterie.storage.RegisterReadListener;
 import coterie.storage.RegisterRowUpdate;
 import coterie.storage.RegisterUpdateListener;
+import coterie.storage.ScrubScan;
+import coterie.storage.ShardCorruption;
 import coterie.storage.Slot;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;
@@ -77,8 +79,12 @@ public final class Engine implements StorageEngine {
     private final PointReader pointReader;
     private final BackgroundReader backgroundReader;
 
-    /** The persistent resources of a shard. */
-    public record Disk(SortedTables tables, SegmentStore log, DiskSpace space) {}
+    /**
+     * The persistent resources of a shard.
+     *
+     * @param isSuspect whether all rows must be checked before the shard opens
+     */
+    public record Disk(SortedTables tables, SegmentStore log, DiskSpace space, boolean isSuspect) {}
 
     private Engine(
             Disk disk,
@@ -111,12 +117,17 @@ public final class Engine implements StorageEngine {
         ShardTrees trees =
                 new ShardTrees(
                         tables, partitioner, replay.trees(), settings.recordsPerLeaf(), runtime);
+        long records = tables.usage(Reader.WRITER).records();
+        buffers = new WriteBuffers(settings.durability() == Durability.ASYNC, records, hash);
+        RowScrubber scrubber = new RowScrubber(tables, buffers, partitioner, runId);
+        scrubber.checkAtStart(disk.isSuspect(), trees);
         ShardState initialState = dotSequence.nextState(false, null);
         trees.commitAtStartup(initialState);
         dotSequence.onCommitted(initialState);
         log.beginRun(runId);
-        long records = tables.usage(Reader.WRITER).records();
-        buffers = new WriteBuffers(settings.durability() == Durability.ASYNC, records, hash);
+        log.resetMark(
+                initialState.commitNumber(),
+                trees.hasSingleCopyRecords(log.hasSingleCopyRecords()));
         diskSpace =
                 new DiskSpaceGuard(tables, disk.space(), settings.mapSize().maxBytes(), runtime);
         flusher =
@@ -134,6 +145,7 @@ public final class Engine implements StorageEngine {
         queue = new UpdateQueue(settings.queue(), runtime::wakeWriterSoon);
         writer =
                 new Writer(
+                        tables,
                         queue,
                         buffers,
                         applier,
@@ -148,7 +160,9 @@ public final class Engine implements StorageEngine {
                 new PointReader(
                         tables, buffers, partitioner, groupCommit, applier, runtime.logger());
         backgroundReader =
-                new BackgroundReader(tables, buffers, writer, runtime, partitioner, dotSequence);
+                new BackgroundReader(
+                        tables, buffers, writer, runtime, partitioner, dotSequence, scrubber);
+        tables.setFatalCorruptionListener(runtime::onCorruption);
     }
 
     /**
@@ -156,6 +170,7 @@ public final class Engine implements StorageEngine {
      * clean shutdown. The clean-shutdown marker is cleared on disk before this returns.
      *
      * @param settings the settings, with the hint limit already reduced to this shard's share
+     * @throws CorruptShardException if the shard is beyond repair
      */
     public static Engine open(
             Disk disk, EngineRuntime runtime, Partitioner partitioner, StorageSettings settings)
@@ -186,6 +201,40 @@ public final class Engine implements StorageEngine {
      */
     public void enablePatchLogging() {
         groupCommit.enablePatchLogging();
+    }
+
+    /** Lets the shard keep a checksum of each row, which 0.4.0 would not update. Thread-safe. */
+    public void enableChecksums() {
+        backgroundReader.enableChecksums();
+    }
+
+    @Override
+    public boolean hasAllChecksums() {
+        return tables.checksums().isComplete();
+    }
+
+    @Override
+    public @Nullable ShardCorruption corruption() {
+        CorruptShardException corruption = tables.fatalCorruption();
+        return corruption == null
+                ? null
+                : new ShardCorruption(
+                        String.valueOf(corruption.getMessage()), log.hasSingleCopyRecords());
+    }
+
+    /** Makes an empty shard stand for one that cannot be opened. Thread-safe. */
+    public void stopAsCorrupt(CorruptShardException corruption, boolean mayHoldOnlyCopy) {
+        log.setHasSingleCopyRecords(mayHoldOnlyCopy);
+        tables.reportFatalCorruption(corruption);
+    }
+
+    @Override
+    public boolean ensureFlushed(long commit) {
+        boolean isFlushed = flusher.flushedCommit() >= commit;
+        if (!isFlushed) {
+            writer.requestFlush();
+        }
+        return isFlushed;
     }
 
     /** Returns the writer, which the {@link EngineRuntime} drives. */
@@ -273,8 +322,31 @@ public final class Engine implements StorageEngine {
     }
 
     @Override
+    @SuppressWarnings("unchecked") // each scan type declares its result type
     public <P> void scan(TableScan<P> scan, Consumer<@Nullable P> listener) {
-        backgroundReader.scan(scan, this::discardCorruptHint, listener);
+        if (scan instanceof ScrubScan step
+                && step.action() == ScrubScan.Action.CHECK_ROWS
+                && step.table() == ShardTable.RECORDS) {
+            scrubRecords(step, result -> listener.accept((P) result));
+        } else {
+            backgroundReader.scan(scan, this::discardCorruptHint, listener);
+        }
+    }
+
+    /**
+     * The background thread goes first, so that the writer finds the pages validated and in memory.
+     */
+    private void scrubRecords(ScrubScan step, Consumer<ScrubScan.@Nullable Result> listener) {
+        backgroundReader.scan(
+                step,
+                this::discardCorruptHint,
+                checked -> {
+                    if (checked == null) {
+                        listener.accept(null);
+                    } else {
+                        submitTreeTask(new TreeTask.AuditTask(step, checked, listener), listener);
+                    }
+                });
     }
 
     private void discardCorruptHint(Slot.Hint slot, long order) {
@@ -375,7 +447,7 @@ public final class Engine implements StorageEngine {
         TableUsage usage;
         try {
             usage = tables.usage(Reader.BACKGROUND);
-        } catch (ClosedStoreException _) {
+        } catch (ClosedStoreException | CorruptShardException _) {
             usage = new TableUsage(0, 0, 0);
         }
         return new StorageStatistics(
@@ -386,13 +458,14 @@ public final class Engine implements StorageEngine {
                 pointReader.reads(),
                 writer.updates(),
                 writer.commits(),
-                tables.corruptionCount().sum(),
+                tables.corruptionCount().get(),
                 applier.divergedCount().sum(),
                 queue.size(),
                 groupCommit.sideTableSummary().hintCount(),
                 groupCommit.sideTableSummary().hintBytes(),
                 diskSpace.isFull(),
-                isStopped());
+                isStopped(),
+                corruption());
     }
 
     /**
@@ -402,6 +475,9 @@ public final class Engine implements StorageEngine {
     public SortedSet<String> buckets(boolean forRegisters) throws IOException {
         try {
             return new BucketNames(tables, buffers).list(forRegisters);
+        } catch (CorruptShardException e) {
+            tables.reportFatalCorruption(e);
+            throw new IOException("a shard is corrupt: " + e.getMessage(), e);
         } catch (MalformedException | ClosedStoreException e) {
             throw new IOException("the buckets cannot be read: " + e.getMessage(), e);
         }
@@ -434,9 +510,7 @@ public final class Engine implements StorageEngine {
         private final long targetCommit = dotSequence.state().commitNumber();
 
         private Flush() {
-            if (flusher.flushedCommit() < targetCommit) {
-                writer.requestFlush();
-            }
+            boolean _ = ensureFlushed(targetCommit);
         }
 
         public boolean isDone() {
@@ -454,7 +528,7 @@ public final class Engine implements StorageEngine {
         }
     }
 
-    /** Whether a disk failure has stopped the shard. */
+    @Override
     public boolean isStopped() {
         return writer.hasFailed();
     }

@@ -36,6 +36,11 @@ public interface EngineRuntime extends Mailbox {
     /** Signals that the writer has work. Thread-safe. */
     void wakeWriter();
 
+    /** Signals that the shard is corrupt, so that the writer must wake and stop. Thread-safe. */
+    default void onCorruption() {
+        wakeWriter();
+    }
+
     /**
      * Like {@link #wakeWriter}, but may wait until the mailbox has run its current tasks, so that
      * their updates share one sync.

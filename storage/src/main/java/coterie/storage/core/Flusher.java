@@ -321,6 +321,7 @@ public final class Flusher {
             if (!flush.hasFailed) {
                 trees.onCheckpointSaved();
             }
+            log.setHasSingleCopyRecords(trees.hasSingleCopyRecords(log.hasSingleCopyRecords()));
             log.releaseUpTo(flushedCommit);
             canTrimLog = log.canTrimSpareSegments();
         }

@@ -2,6 +2,7 @@ package coterie.storage.core;
 
 import coterie.ring.Key;
 import coterie.storage.ChangeListener;
+import coterie.storage.StoredRecord;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.log.CommitLog;
 import coterie.storage.table.RowChanges;
@@ -111,8 +112,14 @@ final class GroupCommit {
             throw new IllegalStateException("no log entry has been prepared");
         }
         preparedEntry = null;
-        long bytes = log.append(prepared.state().commitNumber());
         WriteBatch group = buffers.unsyncedBatch();
+        for (WriteBatch.Entry entry : group.entries()) {
+            StoredRecord record = entry.record();
+            if (record != null && record.replicaCount() == 1 && !record.siblings().isAbsent()) {
+                log.setHasSingleCopyRecords(true);
+            }
+        }
+        long bytes = log.append(prepared.state().commitNumber());
         RowChanges changes = group.sideTableChanges();
         dotSequence.onCommitted(prepared.state());
         buffers.onSynced(prepared.entry(), () -> updateSummary(changes));
@@ -169,7 +176,9 @@ final class GroupCommit {
     }
 
     void commitCleanShutdown() throws IOException {
-        trees.commitAtShutdown(dotSequence.nextState(true, null));
+        ShardState state = dotSequence.nextState(true, null);
+        trees.commitAtShutdown(state);
+        log.resetMark(state.commitNumber(), log.hasSingleCopyRecords());
     }
 
     /** See {@link CommitLog#freeDiskSpace}. */

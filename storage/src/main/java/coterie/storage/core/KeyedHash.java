@@ -6,9 +6,8 @@ import java.nio.ByteOrder;
 import java.util.SplittableRandom;
 
 /**
- * A hash function for in-memory hash tables, keyed with a secret so that clients cannot choose
- * colliding keys. It multiplies each eight bytes by the secret, and folds the halves of the
- * product.
+ * A hash function for keys of rows, keyed with a secret so that clients cannot choose colliding
+ * keys. It multiplies each eight bytes by the secret, and folds the halves of the product.
  */
 final class KeyedHash {
 
@@ -29,19 +28,24 @@ final class KeyedHash {
     }
 
     int of(byte[] key) {
-        long state = mix(seed ^ key.length);
+        return (int) of(key, seed, factor);
+    }
+
+    /** The result is stored in {@link ChecksumBlock}s, so the algorithm must never change. */
+    static long of(byte[] key, long seed, long factor) {
+        long state = mix(seed ^ key.length, factor);
         int offset = 0;
         for (; key.length - offset >= Long.BYTES; offset += Long.BYTES) {
-            state = mix(state ^ (long) LONGS.get(key, offset));
+            state = mix(state ^ (long) LONGS.get(key, offset), factor);
         }
         long tailBytes = 0;
         for (; offset < key.length; offset++) {
             tailBytes = tailBytes << Byte.SIZE | Byte.toUnsignedLong(key[offset]);
         }
-        return (int) mix(mix(state ^ tailBytes));
+        return mix(mix(state ^ tailBytes, factor), factor);
     }
 
-    private long mix(long word) {
+    private static long mix(long word, long factor) {
         return (word * factor) ^ Math.unsignedMultiplyHigh(word, factor);
     }
 }

@@ -49,7 +49,8 @@ public final class LogEntry {
          *
          * @param value a slice of the entry, or null if the row is removed
          */
-        void visitRow(ShardTable table, byte[] key, @Nullable ByteBuffer value);
+        void visitRow(ShardTable table, byte[] key, @Nullable ByteBuffer value)
+                throws MalformedException;
     }
 
     /** Receives the encoded deltas or patches of records. */

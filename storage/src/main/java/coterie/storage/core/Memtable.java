@@ -184,9 +184,9 @@ final class Memtable implements Overlay {
      *
      * <p>If the log is corrupt, the tables may be left with any prefix of these rows. The order
      * therefore keeps four invariants. An expiring value has its row in the expiry index. A key is
-     * in the listing index for as long as its record exists. A tombstone is stored together with
-     * its row in the purge index. A hint is in the order index for as long as it exists, and is
-     * removed only after its pending repair has been stored.
+     * in the listing index for as long as its record or register exists. A tombstone is stored
+     * together with its row in the purge index. A hint is in the order index for as long as it
+     * exists, and is removed only after its pending repair has been stored.
      */
     final class Batch {
 
@@ -197,11 +197,12 @@ final class Memtable implements Overlay {
 
         private Batch() {
             add(ShardTable.LISTING, isRemoved -> !isRemoved);
+            add(ShardTable.REGISTER_LISTING, isRemoved -> !isRemoved);
             add(ShardTable.EXPIRIES, isRemoved -> !isRemoved);
             add(ShardTable.RECORDS);
             add(ShardTable.REGISTERS);
             add(ShardTable.EXPIRIES, isRemoved -> isRemoved);
-            add(ShardTable.REGISTER_LISTING);
+            add(ShardTable.REGISTER_LISTING, isRemoved -> isRemoved);
             add(ShardTable.CHANGES);
             add(ShardTable.FOLDS);
             add(ShardTable.PENDING_REPAIRS);

@@ -2,6 +2,7 @@ package coterie.storage.core;
 
 import coterie.storage.KeyRange;
 import coterie.storage.table.Row;
+import coterie.storage.table.RowKeys;
 import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -55,7 +56,12 @@ final class MergingCursor implements AutoCloseable {
         this.table = table;
         this.prefix = prefix;
         this.cursor = view.cursor(table);
-        seek(start);
+        try {
+            seek(start);
+        } catch (RuntimeException e) {
+            cursor.close();
+            throw e;
+        }
     }
 
     /** Makes {@link #next} continue with the row that follows this key. */
@@ -72,13 +78,7 @@ final class MergingCursor implements AutoCloseable {
     }
 
     private byte @Nullable [] readTableKey(boolean found) {
-        if (!found) {
-            return null;
-        }
-        ByteBuffer buffer = cursor.key();
-        byte[] bytes = new byte[buffer.remaining()];
-        buffer.get(buffer.position(), bytes);
-        return filterByPrefix(bytes);
+        return found ? filterByPrefix(RowKeys.copyOf(cursor.key())) : null;
     }
 
     private byte @Nullable [] nextOverlayKey() {

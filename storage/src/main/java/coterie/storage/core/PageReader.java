@@ -19,6 +19,7 @@ import coterie.storage.RegisterListing;
 import coterie.storage.RegisterLookup;
 import coterie.storage.RegisterRowScan;
 import coterie.storage.Scan;
+import coterie.storage.ScrubScan;
 import coterie.storage.Slot;
 import coterie.storage.StampScan;
 import coterie.storage.StoredRecord;
@@ -154,7 +155,7 @@ final class PageReader {
                     case RegisterRowScan scan -> registerRows(scan);
                     case RegisterLookup lookup -> registerRows(lookup);
                     case StampScan scan -> new ChangeIndexRows(rows).stamps(scan);
-                    case ChangeScan _, RangeScan<?> _, Listing _, RegisterListing _ ->
+                    case ChangeScan _, RangeScan<?> _, Listing _, RegisterListing _, ScrubScan _ ->
                             throw new IllegalArgumentException(
                                     "this scan takes its own snapshots, so BackgroundReader must run it");
                 };

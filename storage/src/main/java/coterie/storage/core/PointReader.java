@@ -68,6 +68,9 @@ final class PointReader {
             return read.apply(view);
         } catch (ClosedStoreException e) {
             return null;
+        } catch (CorruptShardException e) {
+            tables.reportFatalCorruption(e);
+            return null;
         } catch (UncheckedIOException e) {
             log.log(System.Logger.Level.ERROR, "a read failed and gets no response", e);
             return null;

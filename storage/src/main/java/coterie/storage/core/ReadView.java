@@ -11,17 +11,26 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reusable view of the tables' last commit, for one reader. It decodes records and counts corrupt
- * ones.
+ * A reusable view of the tables' last commit, for one reader. It verifies rows, decodes records and
+ * counts corrupt ones. Any read may throw a {@link CorruptShardException}.
  */
 final class ReadView implements AutoCloseable, Rows {
 
     private final Tables tables;
     private final SortedTables.View view;
+    private boolean hasChecksums;
 
     ReadView(Tables tables, SortedTables.View view) {
         this.tables = tables;
         this.view = view;
+    }
+
+    /** Wraps a view that its owner has opened, and will close. */
+    static ReadView ofOpen(Tables tables, SortedTables.View view) {
+        ReadView wrapped = new ReadView(tables, view);
+        tables.requireNoFatalCorruption();
+        wrapped.hasChecksums = tables.checksums().appliesTo(view);
+        return wrapped;
     }
 
     /**
@@ -30,7 +39,11 @@ final class ReadView implements AutoCloseable, Rows {
      * @throws ClosedStoreException if the store has been closed
      */
     ReadView open() {
+        tables.requireNoFatalCorruption();
+        // Read first, so that the snapshot is not older than the flag.
+        boolean isEnabled = tables.checksums().isEnabled();
         view.open();
+        hasChecksums = isEnabled;
         return this;
     }
 
@@ -40,7 +53,7 @@ final class ReadView implements AutoCloseable, Rows {
     }
 
     RecordLookup record(byte[] recordKey) {
-        ByteBuffer stored = view.get(ShardTable.RECORDS, recordKey);
+        ByteBuffer stored = get(ShardTable.RECORDS, recordKey);
         return stored == null ? RecordLookup.Missing.MISSING : decode(recordKey, stored);
     }
 
@@ -51,8 +64,8 @@ final class ReadView implements AutoCloseable, Rows {
     RecordLookup decode(byte[] recordKey, ByteBuffer stored) {
         try {
             return new RecordLookup.Found(RecordCodec.decode(stored));
-        } catch (MalformedException _) {
-            tables.corruptionCount().increment();
+        } catch (MalformedException e) {
+            reportCorruption(ShardTable.RECORDS, e);
             tables.corruptionReports().report(recordKey);
             return RecordLookup.Corrupt.CORRUPT;
         }
@@ -64,17 +77,17 @@ final class ReadView implements AutoCloseable, Rows {
 
     /** Opens a cursor, which must be closed before this view. */
     SortedTables.Cursor cursor(ShardTable table) {
-        return view.cursor(table);
+        return hasChecksums ? new VerifyingCursor(view, table) : view.cursor(table);
     }
 
     @Override
     public @Nullable ByteBuffer get(ShardTable table, byte[] key) {
-        return view.get(table, key);
+        return hasChecksums ? RowChecksums.get(view, table, key) : view.get(table, key);
     }
 
     @Override
     public void walk(ShardTable table, byte[] from, Visitor visitor) {
-        try (SortedTables.Cursor cursor = view.cursor(table)) {
+        try (SortedTables.Cursor cursor = cursor(table)) {
             boolean found = cursor.seek(from);
             while (found && visitor.visit(cursor.key(), cursor.value())) {
                 found = cursor.next();

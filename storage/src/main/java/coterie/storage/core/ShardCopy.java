@@ -40,8 +40,9 @@ public final class ShardCopy {
             throws IOException {
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream));
         byte[] buffer = new byte[8_192];
-        // Skip the Merkle trees, which a restored shard recomputes from its records.
-        for (ShardTable table : EnumSet.complementOf(EnumSet.of(ShardTable.TREES))) {
+        // A restored shard recomputes its Merkle trees and checksums.
+        for (ShardTable table :
+                EnumSet.complementOf(EnumSet.of(ShardTable.TREES, ShardTable.CHECKSUMS))) {
             snapshot.forEachRow(
                     view,
                     table,
@@ -148,8 +149,8 @@ public final class ShardCopy {
     private static void commit(List<Row> rows, Target target) throws IOException {
         target.commit(transaction ->
                 rows.forEach(row ->
-                        Tables.put(
-                                transaction, row.table(), row.key().array(), row.value().array())));
+                        transaction.putOrRemove(
+                                row.table(), row.key().array(), row.value().array())));
         rows.clear();
     }
 }

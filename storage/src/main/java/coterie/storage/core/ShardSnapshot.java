@@ -40,15 +40,23 @@ public final class ShardSnapshot {
             visitor.visit(Tables.STATE_KEY, ByteBuffer.wrap(state.encode()));
             return;
         }
-        ReadView rows = new ReadView(tables, view);
+
         try (MergingCursor cursor =
-                new MergingCursor(memtables, rows, table, MergingCursor.ANY_PREFIX, new byte[1])) {
+                new MergingCursor(
+                        memtables,
+                        ReadView.ofOpen(tables, view),
+                        table,
+                        MergingCursor.ANY_PREFIX,
+                        new byte[1])) {
             while (cursor.next()) {
                 ByteBuffer value = cursor.value();
                 if (value != null) {
                     visitor.visit(cursor.key(), value);
                 }
             }
+        } catch (CorruptShardException e) {
+            tables.reportFatalCorruption(e);
+            throw new IOException("a shard is corrupt: " + e.getMessage(), e);
         }
     }
 

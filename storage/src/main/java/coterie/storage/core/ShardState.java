@@ -74,10 +74,6 @@ public record ShardState(
                 incarnation, sequence, isCleanShutdown, commitNumber, mayHaveLostData, runId);
     }
 
-    ShardState withPossibleDataLoss() {
-        return new ShardState(incarnation, sequence, isCleanShutdown, commitNumber, true, runId);
-    }
-
     private static int checksum(ByteBuffer bytes) {
         CRC32C crc = new CRC32C();
         int from = bytes.position() + 1 + Integer.BYTES;

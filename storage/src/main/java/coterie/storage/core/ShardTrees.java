@@ -4,12 +4,14 @@ import coterie.ring.Key;
 import coterie.ring.Partitioner;
 import coterie.storage.Page;
 import coterie.storage.Scan;
+import coterie.storage.ScrubScan;
 import coterie.storage.core.UpdateQueue.TreeTask;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.SegmentQuery;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.TreeView;
+import coterie.storage.merkle.VersionDigest;
 import java.io.IOException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,7 @@ final class ShardTrees {
     private final TreeUpdater treeUpdater;
     private final TreeGrowth growth;
     private final SegmentIndexer indexer;
+    private final TreeAudit audit;
 
     private TreeCheckpoint.@Nullable CommitMarker lastFullCheckpoint;
     private int checkpointNumber;
@@ -54,6 +57,7 @@ final class ShardTrees {
         this.treeUpdater = treeUpdater;
         this.runtime = runtime;
         this.indexer = new SegmentIndexer(tables, partitioner, treeUpdater.segments(), runtime);
+        this.audit = new TreeAudit(tables, partitioner, treeUpdater);
     }
 
     /** Returns the time until {@link #runQueuedTasks} has work other than requests. */
@@ -67,6 +71,7 @@ final class ShardTrees {
             WriteBatch.RecordSummary before = entry.before();
             treeUpdater.onRecordChanged(
                     entry.key(), before.contribution(), before.isCorrupt(), entry.record());
+            audit.onRecordChanged(entry);
         }
     }
 
@@ -94,6 +99,11 @@ final class ShardTrees {
                     SegmentQuery.Result result = treeUpdater.segments().read(query);
                     runtime.post(() -> listener.accept(result));
                 }
+                case TreeTask.AuditTask(var scan, var checked, var listener) -> {
+                    ScrubScan.Result step = audit(scan.from(), scan.limit(checked.next()), buffers);
+                    runtime.post(() -> listener.accept(step));
+                    shouldContinue = false;
+                }
                 case TreeTask.RehashTask(var rehash, var listener) -> {
                     Rehash.StepResult step = rehash(rehash, buffers);
                     runtime.post(() -> listener.accept(step));
@@ -101,6 +111,22 @@ final class ShardTrees {
                 }
             }
         }
+    }
+
+    /** See {@link TreeAudit#step}. */
+    ScrubScan.Result audit(byte[] from, byte @Nullable [] end, WriteBuffers buffers) {
+        return audit.step(from, end, buffers.syncedOverlays());
+    }
+
+    /** Whether any record has N = 1. Trees that are not trusted give the assumed result. */
+    boolean hasSingleCopyRecords(boolean assumed) {
+        return partitioner.all().stream()
+                .anyMatch(partition -> {
+                    VersionDigest all = treeUpdater.rootDigest(partition, 1);
+                    return all == null
+                            ? assumed
+                            : !all.equals(treeUpdater.rootDigest(partition, 2));
+                });
     }
 
     private TreeView view(TreeQuery query, long commit, WriteBuffers buffers) {

@@ -19,7 +19,9 @@ public interface SortedTables extends AutoCloseable {
         /** Scans and listings. */
         BACKGROUND,
         /** Reads by the shard's writer thread. */
-        WRITER
+        WRITER,
+        /** Reads of the last commit while the next one is prepared. */
+        COMMIT
     }
 
     /** A reusable view, which its reader opens and closes repeatedly. */
@@ -41,12 +43,15 @@ public interface SortedTables extends AutoCloseable {
 
         /**
          * Opens a cursor that is positioned before the first row. It must be closed before the
-         * view.
+         * view. Only one cursor of the checksums may be open, and it must begin with a seek.
          */
         Cursor cursor(ShardTable table);
     }
 
-    /** A position in a table. Its key and value are valid until it moves. */
+    /**
+     * A position in a table. Its key and value are valid until it moves, and slices of them until
+     * the view is closed.
+     */
     interface Cursor extends AutoCloseable {
 
         /** Moves to the first row at or after the key, and returns false if there is none. */
@@ -75,11 +80,32 @@ public interface SortedTables extends AutoCloseable {
 
         void remove(ShardTable table, byte[] key);
 
+        /** Stores a row, or removes it if the value is null. */
+        default void putOrRemove(ShardTable table, byte[] key, byte @Nullable [] value) {
+            if (value == null) {
+                remove(table, key);
+            } else {
+                put(table, key, value, 0, value.length);
+            }
+        }
+
         /** Removes all rows. */
         void clear(ShardTable table);
     }
 
     View view(Reader reader);
+
+    /**
+     * Validates the pages that a cursor would follow from a key until it reaches either limit. It
+     * uses the background reader's view, which must not be open.
+     *
+     * @return the first key beyond the limits, or null at the end of the table
+     * @throws CorruptShardException if a page is invalid
+     */
+    default byte @Nullable [] checkPages(
+            ShardTable table, byte[] from, int maxRows, long maxBytes) {
+        return null;
+    }
 
     /**
      * Runs and syncs one transaction.

@@ -10,7 +10,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -25,19 +26,33 @@ public final class Tables {
     public static final byte[] PARTIAL_FLUSH_KEY = "unfinished".getBytes(StandardCharsets.US_ASCII);
 
     private final SortedTables store;
+    private final RowChecksums checksums;
     private final System.Logger log;
     private final ReadView pointReadView;
     private final ReadView scanView;
     private final ReadView writerView;
-    private final LongAdder corruptionCount = new LongAdder();
+    private final AtomicLong corruptionCount = new AtomicLong();
     private final CorruptionReports corruptionReports = new CorruptionReports();
+    private final AtomicReference<@Nullable CorruptShardException> fatalCorruption =
+            new AtomicReference<>();
+    private volatile Runnable onFatalCorruption = () -> {};
 
     Tables(SortedTables store, System.Logger log) {
         this.store = store;
+        this.checksums = new RowChecksums(store);
         this.log = log;
         pointReadView = new ReadView(this, store.view(Reader.MAILBOX));
         scanView = new ReadView(this, store.view(Reader.BACKGROUND));
         writerView = new ReadView(this, store.view(Reader.WRITER));
+    }
+
+    RowChecksums checksums() {
+        return checksums;
+    }
+
+    /** See {@link SortedTables#checkPages}. */
+    byte @Nullable [] checkPages(ShardTable table, byte[] from, int maxRows, long maxBytes) {
+        return store.checkPages(table, from, maxRows, maxBytes);
     }
 
     ReadView pointReadView() {
@@ -52,14 +67,13 @@ public final class Tables {
         return writerView;
     }
 
-    /** Returns the stored state, or null if it is missing or corrupt. */
+    /** Returns the stored state, or null if it is missing. */
     @Nullable ShardState readState() {
         try (ReadView view = writerView.open()) {
             ByteBuffer bytes = view.get(ShardTable.SHARD, STATE_KEY);
             return bytes == null ? null : ShardState.decode(bytes);
-        } catch (MalformedException _) {
-            corruptionCount.increment();
-            return null;
+        } catch (MalformedException e) {
+            throw new CorruptShardException("the shard's state is unreadable", e);
         }
     }
 
@@ -96,7 +110,7 @@ public final class Tables {
     }
 
     void commitTrees(TreeCheckpoint checkpoint) throws IOException {
-        store.commit(checkpoint::save);
+        checksums.commit(checkpoint::save);
     }
 
     /** Stores the last chunk of a flush, together with the state. */
@@ -114,10 +128,9 @@ public final class Tables {
      * {@code lastCommit}.
      */
     void commitChunk(Consumer<Transaction> rows, long lastCommit) throws IOException {
-        store.commit(transaction -> {
+        checksums.commit(transaction -> {
             rows.accept(transaction);
-            put(
-                    transaction,
+            transaction.putOrRemove(
                     ShardTable.SHARD,
                     PARTIAL_FLUSH_KEY,
                     ByteBuffer.allocate(Long.BYTES).putLong(lastCommit).array());
@@ -134,25 +147,12 @@ public final class Tables {
         }
     }
 
-    /** Stores only the state, and leaves the marker of an unfinished flush unchanged. */
-    void commitState(ShardState state) throws IOException {
-        write(state, _ -> {});
-    }
-
-    private void write(ShardState state, Consumer<Transaction> changes) throws IOException {
-        store.commit(transaction -> {
+    /** Stores changes and the state, and leaves the marker of an unfinished flush unchanged. */
+    void write(ShardState state, Consumer<Transaction> changes) throws IOException {
+        checksums.commit(transaction -> {
             changes.accept(transaction);
-            put(transaction, ShardTable.SHARD, STATE_KEY, state.encode());
+            transaction.putOrRemove(ShardTable.SHARD, STATE_KEY, state.encode());
         });
-    }
-
-    static void put(
-            Transaction transaction, ShardTable table, byte[] key, byte @Nullable [] value) {
-        if (value == null) {
-            transaction.remove(table, key);
-        } else {
-            transaction.put(table, key, value, 0, value.length);
-        }
     }
 
     /** See {@link SortedTables#usage}. */
@@ -176,22 +176,49 @@ public final class Tables {
     }
 
     /** Counts the reads that found corruption. A row counts each time it is read. */
-    LongAdder corruptionCount() {
+    AtomicLong corruptionCount() {
         return corruptionCount;
     }
 
     /**
-     * Counts and logs a corrupt row. Records and registers are not logged, because every read
-     * reports their corruption to its caller.
+     * Counts a corrupt row. It logs ever more rarely, because each read of the row reports it
+     * again.
      */
     void reportCorruption(ShardTable table, MalformedException cause) {
-        corruptionCount.increment();
-        if (table == ShardTable.REGISTERS || table == ShardTable.RECORDS) {
-            return;
+        long count = corruptionCount.incrementAndGet();
+        if (Long.bitCount(count) == 1) {
+            log.log(
+                    System.Logger.Level.ERROR,
+                    "a row of the table %s is corrupt: %s (corrupt reads so far: %s)"
+                            .formatted(table.tableName(), cause.getMessage(), count));
         }
-        log.log(
-                System.Logger.Level.ERROR,
-                "a row of the table " + table.tableName() + " cannot be read",
-                cause);
+    }
+
+    /** Makes the shard stop. Thread-safe. */
+    void reportFatalCorruption(CorruptShardException corruption) {
+        if (fatalCorruption.compareAndSet(null, corruption)) {
+            corruptionCount.incrementAndGet();
+            onFatalCorruption.run();
+        }
+    }
+
+    void setFatalCorruptionListener(Runnable listener) {
+        onFatalCorruption = listener;
+    }
+
+    @Nullable CorruptShardException fatalCorruption() {
+        return fatalCorruption.get();
+    }
+
+    void requireNoFatalCorruption() {
+        CorruptShardException corruption = fatalCorruption.get();
+        if (corruption != null) {
+            throw new CorruptShardException(String.valueOf(corruption.getMessage()), corruption);
+        }
+    }
+
+    /** Brings the page with a row's checksum into memory. */
+    public static void loadChecksum(SortedTables.View view, ShardTable table, byte[] key) {
+        var _ = view.get(ShardTable.CHECKSUMS, ChecksumBlock.rowKey(table, key));
     }
 }

@@ -96,7 +96,7 @@ record TreeCheckpoint(
         if (number == 0) {
             transaction.clear(ShardTable.TREES);
             saveTrees(transaction, CHUNK_BYTES);
-            Tables.put(transaction, ShardTable.TREES, MARKER_KEY, base.encode());
+            transaction.putOrRemove(ShardTable.TREES, MARKER_KEY, base.encode());
         }
         saveChanges(transaction);
     }

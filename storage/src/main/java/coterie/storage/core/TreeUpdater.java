@@ -20,6 +20,7 @@ import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.TreeSnapshot;
 import coterie.storage.merkle.TreeView;
+import coterie.storage.merkle.VersionDigest;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -212,6 +213,11 @@ public final class TreeUpdater {
         if (partition.value() >= partitioner.partitions()) {
             throw new IllegalArgumentException("there is no partition " + partition);
         }
+    }
+
+    /** See {@link MerkleForest#rootDigest}. */
+    @Nullable VersionDigest rootDigest(PartitionId partition, int minReplicaCount) {
+        return forest.rootDigest(partition, minReplicaCount);
     }
 
     TreeShape shape(PartitionId partition) {

@@ -7,6 +7,7 @@ import coterie.storage.CommitStep;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.RegisterRowUpdate;
 import coterie.storage.RegisterUpdateListener;
+import coterie.storage.ScrubScan;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.SegmentQuery;
@@ -158,6 +159,13 @@ public final class UpdateQueue {
 
         /** A request for digests within collections. */
         record SegmentTask(SegmentQuery query, Consumer<SegmentQuery.@Nullable Result> listener)
+                implements TreeTask {}
+
+        /** A request to compare the records that a step of the scrub has checked with the trees. */
+        record AuditTask(
+                ScrubScan scan,
+                ScrubScan.Result checked,
+                Consumer<ScrubScan.@Nullable Result> listener)
                 implements TreeTask {}
 
         /** A request for one step of recomputing leaves. */

@@ -35,6 +35,7 @@ public final class Writer {
      */
     private static final long MAX_UNSYNCED_BYTES = 16L << 20;
 
+    private final Tables tables;
     private final UpdateQueue queue;
     private final WriteBuffers buffers;
     private final Applier applier;
@@ -59,6 +60,7 @@ public final class Writer {
     private boolean isBatchExposed;
 
     Writer(
+            Tables tables,
             UpdateQueue queue,
             WriteBuffers buffers,
             Applier applier,
@@ -69,6 +71,7 @@ public final class Writer {
             DiskSpaceGuard diskSpace,
             StorageSettings settings,
             EngineRuntime runtime) {
+        this.tables = tables;
         this.queue = queue;
         this.buffers = buffers;
         this.applier = applier;
@@ -84,6 +87,9 @@ public final class Writer {
 
     /** Returns how long the writer can sleep unless it is woken, or 0 if it has work. */
     public long waitNanos() {
+        if (tables.fatalCorruption() != null) {
+            return 0;
+        }
         WritePause current = currentPause();
         if (current != null) {
             return current.isRequested() ? 0 : Math.min(current.nanosLeft(), flusher.waitNanos());
@@ -110,6 +116,7 @@ public final class Writer {
      * call {@link #sync} next.
      */
     public boolean applyQueued() throws IOException {
+        tables.requireNoFatalCorruption();
         boolean isPausing = currentPause() != null;
         dequeued = isPausing ? List.of() : queue.takeBatch();
         if (!dequeued.isEmpty()) {
@@ -350,6 +357,7 @@ public final class Writer {
         if (failed) {
             return;
         }
+        tables.requireNoFatalCorruption();
         terminated = true;
         if (!buffers.unsyncedBatch().isEmpty()) {
             prepareLogEntry();
@@ -380,17 +388,24 @@ public final class Writer {
      * updates fail.
      */
     public void stop(Throwable cause) {
+        CorruptShardException corruption = CorruptShardException.causeOf(cause);
+        if (corruption != null) {
+            tables.reportFatalCorruption(corruption);
+        }
         failed = true;
         terminated = true;
         queue.close();
         runtime.logger()
                 .log(
                         System.Logger.Level.ERROR,
-                        "the shard has stopped and accepts no more requests; check its disk, then restart the node"
+                        "the shard has stopped and accepts no more requests; "
+                                + (corruption == null
+                                        ? "check its disk, then restart the node"
+                                        : "its data file is corrupt: " + corruption.getMessage())
                                 + (buffers.unsyncedBatch().isEmpty() || !isAsync()
                                         ? ""
                                         : ". Writes of the last interval are lost"),
-                        cause);
+                        corruption == null ? cause : null);
         failBatch(
                 isBatchExposed
                         ? new UpdateOutcome.Failed("the shard has stopped: " + cause)
@@ -412,7 +427,7 @@ public final class Writer {
 
     /** Whether a failure has stopped the writer. */
     boolean hasFailed() {
-        return failed;
+        return failed || tables.fatalCorruption() != null;
     }
 
     /** Whether the writer has stopped after a failure, or is shutting down. */

@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.DiskSpace;
 import coterie.storage.core.SortedTables;
 import coterie.storage.core.SortedTables.Reader;
@@ -36,7 +37,7 @@ final class Compaction implements LmdbTables.Observer {
     private static final long STEP_BYTES = 4L << 20;
     private static final int ROW_OVERHEAD_BYTES = 64;
     private static final List<ShardTable> TABLES = List.of(ShardTable.values());
-    private static final List<String> FILES = List.of("data.mdb", "lock.mdb");
+    private static final List<String> FILES = List.of(LmdbTables.FILE_NAME, "lock.mdb");
 
     private final LmdbTables source;
     private final Path shardDirectory;
@@ -125,7 +126,7 @@ final class Compaction implements LmdbTables.Observer {
                     return false;
                 }
                 replaceFile();
-            } catch (IOException | UncheckedIOException e) {
+            } catch (IOException | UncheckedIOException | CorruptShardException e) {
                 onAbort(String.valueOf(e.getMessage()));
                 throw new IOException(e.getMessage(), e);
             }
@@ -137,6 +138,12 @@ final class Compaction implements LmdbTables.Observer {
     }
 
     private void copyRows() throws IOException {
+        var _ =
+                source.checkPages(
+                        TABLES.get(position.tableIndex()),
+                        position.key(),
+                        (int) STEP_BYTES / ROW_OVERHEAD_BYTES,
+                        STEP_BYTES);
         Position[] newPosition = {position};
         LmdbView view = source.compactionView();
         view.open();

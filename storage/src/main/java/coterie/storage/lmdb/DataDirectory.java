@@ -5,11 +5,15 @@ import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
 import coterie.storage.Mailbox;
 import coterie.storage.ShardMap;
+import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.Engine;
 import coterie.storage.core.StorageSettings;
+import coterie.storage.log.LogMark;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.SortedSet;
@@ -25,6 +29,11 @@ import java.util.random.RandomGenerator;
  * <p>Not thread-safe.
  */
 public final class DataDirectory implements AutoCloseable {
+
+    /** Begins the name of a shard's directory that was {@linkplain #setAside set aside}. */
+    public static final String CORRUPT_SHARD_PREFIX = "corrupt-shard-";
+
+    private static final String PLACEHOLDER_PREFIX = "placeholder-";
 
     static final String SHARD_PREFIX = "shard-";
     static final String METADATA_FILE_NAME = "coterie.agreement";
@@ -108,11 +117,18 @@ public final class DataDirectory implements AutoCloseable {
             throw new IllegalArgumentException("directory format " + format + " is unknown");
         }
         label = label.raiseFormat(path, format);
-        if (format >= DirectoryLabel.FORMAT_WITH_DELTAS) {
-            shards.forEach(shard -> shard.engine().enableDeltaLogging());
+        shards.forEach(shard -> enableFormat(shard.engine()));
+    }
+
+    private void enableFormat(Engine engine) {
+        if (label.format() >= DirectoryLabel.FORMAT_WITH_DELTAS) {
+            engine.enableDeltaLogging();
         }
-        if (format >= DirectoryLabel.FORMAT_WITH_PATCHES) {
-            shards.forEach(shard -> shard.engine().enablePatchLogging());
+        if (label.format() >= DirectoryLabel.FORMAT_WITH_PATCHES) {
+            engine.enablePatchLogging();
+        }
+        if (label.format() >= DirectoryLabel.FORMAT_WITH_CHECKSUMS) {
+            engine.enableChecksums();
         }
     }
 
@@ -189,11 +205,14 @@ public final class DataDirectory implements AutoCloseable {
 
     /**
      * Opens a shard, and starts its threads. A shard is opened once, and closed through its engine.
+     * If it is beyond repair, the engine is empty, has stopped, and reports the {@linkplain
+     * Engine#corruption corruption}. The node can then still ask its peers whether they have the
+     * data.
      *
      * @param shard the zero-based shard index
      * @param partitioner the cluster's partitioner
      * @param mailbox runs all of the shard's callbacks
-     * @throws DirectoryRejectedException if the shard's files are corrupt
+     * @throws DirectoryRejectedException if LMDB cannot open the shard's files
      */
     public Engine openShard(int shard, Partitioner partitioner, Mailbox mailbox)
             throws IOException {
@@ -204,24 +223,55 @@ public final class DataDirectory implements AutoCloseable {
                             + " is out of range; the shard count is "
                             + label.shards().shards());
         }
-        LmdbShard lmdbShard =
-                LmdbShard.open(
-                        path.resolve(SHARD_PREFIX + shard),
-                        partitioner,
-                        mailbox,
-                        perShardSettings(),
-                        writerPermits,
-                        System::currentTimeMillis,
-                        random);
+        Path directory = path.resolve(SHARD_PREFIX + shard);
+        Path placeholder = path.resolve(PLACEHOLDER_PREFIX + shard);
+        NativeCode.deleteRecursively(placeholder);
+        LmdbShard opened;
+        try {
+            opened = openShard(directory, partitioner, mailbox, perShardSettings());
+            enableFormat(opened.engine());
+        } catch (CorruptShardException e) {
+            LogMark mark = LogMark.decode(new MarkFile(directory).read());
+            opened =
+                    openShard(
+                            placeholder.resolve(directory.getFileName()),
+                            partitioner,
+                            mailbox,
+                            perShardSettings().withReserveBytes(0));
+            opened.engine().stopAsCorrupt(e, mark != null && mark.hasSingleCopyRecords());
+        }
         DurableFile.syncDirectory(path);
-        shards.add(lmdbShard);
-        if (label.format() >= DirectoryLabel.FORMAT_WITH_DELTAS) {
-            lmdbShard.engine().enableDeltaLogging();
+        shards.add(opened);
+        return opened.engine();
+    }
+
+    private LmdbShard openShard(
+            Path directory, Partitioner partitioner, Mailbox mailbox, StorageSettings shardSettings)
+            throws IOException {
+        return LmdbShard.open(
+                directory,
+                partitioner,
+                mailbox,
+                shardSettings,
+                writerPermits,
+                System::currentTimeMillis,
+                random);
+    }
+
+    /**
+     * Renames the directory of a closed shard, so that the shard next starts empty. Returns the new
+     * path.
+     */
+    public Path setAside(int shard) throws IOException {
+        for (int copy = 1; ; copy++) {
+            Path target = path.resolve(CORRUPT_SHARD_PREFIX + shard + "-" + copy);
+            if (!Files.exists(target)) {
+                Files.move(
+                        path.resolve(SHARD_PREFIX + shard), target, StandardCopyOption.ATOMIC_MOVE);
+                DurableFile.syncDirectory(path);
+                return target;
+            }
         }
-        if (label.format() >= DirectoryLabel.FORMAT_WITH_PATCHES) {
-            lmdbShard.engine().enablePatchLogging();
-        }
-        return lmdbShard.engine();
     }
 
     private StorageSettings perShardSettings() {

@@ -43,6 +43,9 @@ record DirectoryLabel(
     /** The first format whose commit log may hold patches of maps. */
     static final int FORMAT_WITH_PATCHES = 5;
 
+    /** The first format whose shards keep the table of checksums. */
+    static final int FORMAT_WITH_CHECKSUMS = 6;
+
     /** The format that a directory keeps while version 0.1.0 may have to open it again. */
     static final int FORMAT_OF_FIRST_RELEASE = 2;
 

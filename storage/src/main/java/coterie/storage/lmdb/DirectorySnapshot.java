@@ -64,7 +64,10 @@ public final class DirectorySnapshot implements AutoCloseable {
 
     /** Takes the snapshot without delaying writes. Each shard then has its own point in time. */
     public void flush() throws IOException {
-        shards.forEach(shard -> flushes.add(shard.engine().flush()));
+        for (LmdbShard shard : shards) {
+            shard.requireIntact();
+            flushes.add(shard.engine().flush());
+        }
         LmdbShard.awaitFlushes(flushes);
         flushes.forEach(flush -> openNextView(flush.snapshot()));
     }
@@ -116,7 +119,7 @@ public final class DirectorySnapshot implements AutoCloseable {
     public long estimatedRows() {
         long rows = unwritten.values().stream().mapToLong(ShardSnapshot::bufferedRows).sum();
         for (LmdbView view : views) {
-            for (ShardTable table : ShardTable.values()) {
+            for (ShardTable table : ShardTable.CHECKSUMMED) {
                 rows += view.stat(table).entries;
             }
         }

@@ -2,11 +2,14 @@ package coterie.storage.lmdb;
 
 import coterie.ring.Partitioner;
 import coterie.storage.Mailbox;
+import coterie.storage.ShardCorruption;
 import coterie.storage.codec.KeyCodec;
+import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.DiskSpace;
 import coterie.storage.core.Engine;
 import coterie.storage.core.StorageSettings;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -35,7 +38,7 @@ record LmdbShard(
      * @param writerPermits limits how many of the node's writer threads work at once
      * @param wallMillis this node's wall clock
      * @param random generates incarnations, so it must be neither predictable nor repeatable
-     * @throws DirectoryRejectedException if the shard's files are corrupt
+     * @throws CorruptShardException if the shard is beyond repair
      */
     static LmdbShard open(
             Path directory,
@@ -48,7 +51,16 @@ record LmdbShard(
             throws IOException {
         String name = directory.getFileName().toString();
         Compaction.deleteLeftovers(directory);
-        LmdbTables tables = LmdbTables.open(directory, settings);
+        AccessTrace trace = new AccessTrace(Files.createDirectories(directory));
+        boolean isSuspect = trace.beginStart();
+        LmdbTables tables;
+        try {
+            StartupCheck.run(directory, trace, isSuspect);
+            tables = LmdbTables.open(directory, settings, trace);
+        } catch (IOException | RuntimeException e) {
+            trace.close();
+            throw e;
+        }
         Prefetcher prefetcher =
                 new Prefetcher(
                         name,
@@ -62,13 +74,23 @@ record LmdbShard(
             DiskSpace diskSpace = new DirectorySpace(directory, settings.reserveBytes());
             Engine engine =
                     Engine.open(
-                            new Engine.Disk(tables, SegmentFile.inDirectory(directory), diskSpace),
+                            new Engine.Disk(
+                                    tables,
+                                    SegmentFile.inDirectory(directory),
+                                    diskSpace,
+                                    isSuspect),
                             threads,
                             partitioner,
                             settings);
+            trace.onStarted();
+            threads.setCorruptionListener(trace::onCorruption);
             threads.start(engine.writer());
             return new LmdbShard(engine, tables, threads, directory, settings, diskSpace);
         } catch (IOException | RuntimeException e) {
+            if (e instanceof CorruptShardException) {
+                trace.onCorruption();
+            }
+            threads.abandon();
             tables.close();
             throw e;
         }
@@ -88,7 +110,15 @@ record LmdbShard(
         }
     }
 
+    void requireIntact() throws IOException {
+        ShardCorruption corruption = engine.corruption();
+        if (corruption != null) {
+            throw new IOException("a shard is corrupt: " + corruption.problem());
+        }
+    }
+
     Compaction startCompaction() throws IOException {
+        requireIntact();
         // Flush first, because LMDB still holds values whose deletes are only in the commit log.
         try (Engine.Flush flush = engine.flush()) {
             awaitFlushes(List.of(flush));

@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.SortedTables;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.SortedTables.Transaction;
@@ -9,6 +10,7 @@ import coterie.storage.lmdb.DirectoryRejectedException.Reason;
 import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,6 +38,8 @@ import org.lmdbjava.Txn;
  */
 final class LmdbTables implements SortedTables {
 
+    static final String FILE_NAME = "data.mdb";
+
     private static final System.Logger LOG = System.getLogger(LmdbTables.class.getName());
 
     private static final int VIEW_COUNT = Reader.values().length + Prefetcher.THREADS + 2;
@@ -47,6 +51,7 @@ final class LmdbTables implements SortedTables {
 
     // Replaced by a compaction, which holds this object's monitor and the locks of all views.
     private Env<ByteBuffer> env;
+    private FileChannel file;
     private Map<ShardTable, Dbi<ByteBuffer>> tables = new EnumMap<>(ShardTable.class);
 
     private final Map<Reader, LmdbView> viewsByReader = new EnumMap<>(Reader.class);
@@ -55,6 +60,8 @@ final class LmdbTables implements SortedTables {
     private final List<LmdbView> views = new ArrayList<>();
 
     private final ByteBuffer keyBuffer = ByteBuffer.allocateDirect(512);
+    private final AccessTrace trace;
+    private final AccessTrace.Recorder writeTrace;
     private final long pageBytes;
     private final long mapMaxBytes;
     private volatile long mapBytes;
@@ -75,14 +82,17 @@ final class LmdbTables implements SortedTables {
         void onAbort(String reason);
     }
 
-    private LmdbTables(Env<ByteBuffer> env, long mapMaxBytes) {
+    private LmdbTables(Env<ByteBuffer> env, FileChannel file, long mapMaxBytes, AccessTrace trace) {
+        this.file = file;
+        this.trace = trace;
+        this.writeTrace = trace.recorder(VIEW_COUNT);
         this.env = env;
         this.mapMaxBytes = mapMaxBytes;
         for (ShardTable table : ShardTable.values()) {
             tables.put(table, env.openDbi(table.tableName(), DbiFlags.MDB_CREATE));
         }
         while (views.size() < VIEW_COUNT) {
-            views.add(new LmdbView(env.txnRead(), tables));
+            views.add(new LmdbView(env.txnRead(), tables, trace.recorder(views.size())));
         }
         for (Reader reader : Reader.values()) {
             viewsByReader.put(reader, views.get(viewsByReader.size()));
@@ -98,6 +108,11 @@ final class LmdbTables implements SortedTables {
      * @throws DirectoryRejectedException if LMDB cannot open its files
      */
     static LmdbTables open(Path directory, StorageSettings settings) throws IOException {
+        return open(directory, settings, new AccessTrace(null));
+    }
+
+    static LmdbTables open(Path directory, StorageSettings settings, AccessTrace trace)
+            throws IOException {
         Files.createDirectories(directory);
         Env<ByteBuffer> env = null;
         try {
@@ -107,7 +122,11 @@ final class LmdbTables implements SortedTables {
                             .setMaxDbs(MAX_TABLES)
                             .setMaxReaders(MAX_READERS)
                             .open(directory.toFile(), EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD);
-            return new LmdbTables(env, settings.mapSize().maxBytes());
+            return new LmdbTables(
+                    env,
+                    FileChannel.open(directory.resolve(FILE_NAME)),
+                    settings.mapSize().maxBytes(),
+                    trace);
         } catch (LmdbException e) {
             if (env != null) {
                 env.close();
@@ -120,6 +139,30 @@ final class LmdbTables implements SortedTables {
     @Override
     public LmdbView view(Reader reader) {
         return Objects.requireNonNull(viewsByReader.get(reader));
+    }
+
+    @Override
+    public byte @Nullable [] checkPages(ShardTable table, byte[] from, int maxRows, long maxBytes) {
+        try {
+            return validatePages(table, from, maxRows, maxBytes);
+        } catch (CorruptShardException _) {
+            // A commit may have been writing a meta page, so only a check between commits counts.
+            synchronized (this) {
+                return validatePages(table, from, maxRows, maxBytes);
+            }
+        }
+    }
+
+    /** The open view keeps LMDB from reusing the pages of its commit and of later ones. */
+    private byte @Nullable [] validatePages(
+            ShardTable table, byte[] from, int maxRows, long maxBytes) {
+        LmdbView view = view(Reader.BACKGROUND);
+        view.open();
+        try {
+            return new PageValidator(file).check(table, from, maxRows, maxBytes);
+        } finally {
+            view.close();
+        }
     }
 
     /** One view for each {@link Prefetcher} thread. */
@@ -156,6 +199,9 @@ final class LmdbTables implements SortedTables {
             }
             Env<ByteBuffer> ownEnv = env;
             Map<ShardTable, Dbi<ByteBuffer>> ownTables = tables;
+            FileChannel ownFile = file;
+            file = other.file;
+            other.file = ownFile;
             env = other.env;
             tables = other.tables;
             other.env = ownEnv;
@@ -216,7 +262,10 @@ final class LmdbTables implements SortedTables {
                     throw new IOException("LMDB's map is full", e);
                 }
             } catch (LmdbException e) {
+                StorageErrors.throwIfCorruption(e);
                 throw new IOException("LMDB could not commit", e);
+            } finally {
+                writeTrace.clear();
             }
         }
     }
@@ -235,7 +284,9 @@ final class LmdbTables implements SortedTables {
 
         @Override
         public void put(ShardTable table, byte[] key, byte[] bytes, int from, int length) {
-            table(table).reserve(transaction, toKeyBuffer(key), length).put(bytes, from, length);
+            table(table)
+                    .reserve(transaction, toKeyBuffer(table, key), length)
+                    .put(bytes, from, length);
         }
 
         /** Adds a row after all others of its table, and fills pages completely. */
@@ -245,7 +296,7 @@ final class LmdbTables implements SortedTables {
 
         @Override
         public void remove(ShardTable table, byte[] key) {
-            table(table).delete(transaction, toKeyBuffer(key));
+            table(table).delete(transaction, toKeyBuffer(table, key));
         }
 
         @Override
@@ -254,8 +305,9 @@ final class LmdbTables implements SortedTables {
         }
     }
 
-    private ByteBuffer toKeyBuffer(byte[] key) {
-        return keyBuffer.clear().put(key).flip();
+    private ByteBuffer toKeyBuffer(ShardTable table, byte[] key) {
+        writeTrace.record(table, keyBuffer.clear().put(key).flip());
+        return keyBuffer;
     }
 
     /** Doubles the memory map, up to its limit. Returns false if it is already at the limit. */
@@ -295,7 +347,7 @@ final class LmdbTables implements SortedTables {
     void corruptRow(ShardTable table, byte[] key) {
         try (Txn<ByteBuffer> transaction = env.txnWrite()) {
             Dbi<ByteBuffer> dbi = Objects.requireNonNull(tables.get(table));
-            ByteBuffer stored = dbi.get(transaction, toKeyBuffer(key));
+            ByteBuffer stored = dbi.get(transaction, toKeyBuffer(table, key));
             byte[] bytes = new byte[stored.remaining()];
             stored.get(bytes);
             bytes[bytes.length - 1] ^= 1;
@@ -352,5 +404,11 @@ final class LmdbTables implements SortedTables {
             views.forEach(LmdbView::dispose);
             env.close();
         });
+        trace.close();
+        try {
+            file.close();
+        } catch (IOException e) {
+            LOG.log(System.Logger.Level.WARNING, "the data file could not be closed", e);
+        }
     }
 }

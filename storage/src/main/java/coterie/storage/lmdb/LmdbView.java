@@ -28,7 +28,16 @@ final class LmdbView implements SortedTables.View {
     private final ReentrantLock lock = new ReentrantLock();
     private Txn<ByteBuffer> transaction;
     private Map<ShardTable, Dbi<ByteBuffer>> tables;
-    private final ByteBuffer keyBuffer = ByteBuffer.allocateDirect(KeyCodec.MAX_HINT_BYTES);
+    private final ByteBuffer keyBuffer = ByteBuffer.allocateDirect(KeyCodec.MAX_HINT_BYTES + 2);
+    private final AccessTrace.Recorder trace;
+
+    /**
+     * Every read needs a cursor of the checksums for a moment, and opening one costs more than the
+     * read.
+     */
+    private @Nullable LmdbCursor checksumCursor;
+
+    private boolean isChecksumCursorCurrent;
     private boolean isUsable = true;
 
     /**
@@ -36,7 +45,11 @@ final class LmdbView implements SortedTables.View {
      *
      * @param transaction a read transaction for this view's exclusive use
      */
-    LmdbView(Txn<ByteBuffer> transaction, Map<ShardTable, Dbi<ByteBuffer>> tables) {
+    LmdbView(
+            Txn<ByteBuffer> transaction,
+            Map<ShardTable, Dbi<ByteBuffer>> tables,
+            AccessTrace.Recorder trace) {
+        this.trace = trace;
         this.transaction = transaction;
         this.tables = tables;
         transaction.reset();
@@ -60,11 +73,14 @@ final class LmdbView implements SortedTables.View {
 
     @Override
     public void close() {
+        isChecksumCursorCurrent = false;
+        trace.clear();
         transaction.reset();
         lock.unlock();
     }
 
-    private static UncheckedIOException readError(LmdbException e) {
+    private static RuntimeException readError(LmdbException e) {
+        StorageErrors.throwIfCorruption(e);
         return new UncheckedIOException(new IOException("LMDB cannot be read", e));
     }
 
@@ -75,7 +91,8 @@ final class LmdbView implements SortedTables.View {
     @Override
     public @Nullable ByteBuffer get(ShardTable table, byte[] key) {
         try {
-            return table(table).get(transaction, keyBuffer.clear().put(key).flip());
+            trace.record(table, keyBuffer.clear().put(key).flip());
+            return table(table).get(transaction, keyBuffer);
         } catch (LmdbException e) {
             throw readError(e);
         }
@@ -84,14 +101,37 @@ final class LmdbView implements SortedTables.View {
     @Override
     public SortedTables.Cursor cursor(ShardTable table) {
         try {
-            return new LmdbCursor(table(table).openCursor(transaction), keyBuffer);
+            if (table != ShardTable.CHECKSUMS) {
+                return new LmdbCursor(table);
+            }
+            if (checksumCursor == null) {
+                checksumCursor = new LmdbCursor(table);
+            } else if (!isChecksumCursorCurrent) {
+                checksumCursor.cursor.renew(transaction);
+            }
+            isChecksumCursorCurrent = true;
+            return checksumCursor;
         } catch (LmdbException e) {
             throw readError(e);
         }
     }
 
-    private record LmdbCursor(Cursor<ByteBuffer> cursor, ByteBuffer keyBuffer)
-            implements SortedTables.Cursor {
+    private void closeChecksumCursor() {
+        if (checksumCursor != null) {
+            checksumCursor.cursor.close();
+            checksumCursor = null;
+        }
+    }
+
+    private final class LmdbCursor implements SortedTables.Cursor {
+
+        private final ShardTable table;
+        private final Cursor<ByteBuffer> cursor;
+
+        LmdbCursor(ShardTable table) {
+            this.table = table;
+            this.cursor = table(table).openCursor(transaction);
+        }
 
         @Override
         public boolean seek(byte[] key) {
@@ -101,7 +141,8 @@ final class LmdbView implements SortedTables.View {
                             ? keyBuffer.clear()
                             : ByteBuffer.allocateDirect(key.length);
             try {
-                return cursor.get(start.put(key).flip(), GetOp.MDB_SET_RANGE);
+                trace.record(table, start.put(key).flip());
+                return cursor.get(start, GetOp.MDB_SET_RANGE);
             } catch (LmdbException e) {
                 throw readError(e);
             }
@@ -110,6 +151,7 @@ final class LmdbView implements SortedTables.View {
         @Override
         public boolean next() {
             try {
+                trace.record(table, cursor.key());
                 return cursor.next();
             } catch (LmdbException e) {
                 throw readError(e);
@@ -128,6 +170,7 @@ final class LmdbView implements SortedTables.View {
         @Override
         public boolean previous() {
             try {
+                trace.record(table, cursor.key());
                 return cursor.prev();
             } catch (LmdbException e) {
                 throw readError(e);
@@ -146,13 +189,19 @@ final class LmdbView implements SortedTables.View {
 
         @Override
         public void close() {
-            cursor.close();
+            if (table != ShardTable.CHECKSUMS) {
+                cursor.close();
+            }
         }
     }
 
     /** A table's entry and page counts in this view. */
     Stat stat(ShardTable table) {
-        return table(table).stat(transaction);
+        try {
+            return table(table).stat(transaction);
+        } catch (LmdbException e) {
+            throw readError(e);
+        }
     }
 
     /**
@@ -177,6 +226,8 @@ final class LmdbView implements SortedTables.View {
      * locked.
      */
     void swapEnvironments(LmdbView other) {
+        closeChecksumCursor();
+        other.closeChecksumCursor();
         Txn<ByteBuffer> ownTransaction = transaction;
         Map<ShardTable, Dbi<ByteBuffer>> ownTables = tables;
         transaction = other.transaction;
@@ -188,6 +239,7 @@ final class LmdbView implements SortedTables.View {
     /** Ends the transaction permanently. The caller must hold the lock. */
     void dispose() {
         isUsable = false;
+        closeChecksumCursor();
         transaction.renew(); // closing a reset transaction would not free it
         transaction.close();
     }

@@ -3,7 +3,9 @@ package coterie.storage.lmdb;
 import coterie.ring.Key;
 import coterie.storage.Mailbox;
 import coterie.storage.core.ClosedStoreException;
+import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.EngineRuntime.PointRead;
+import coterie.storage.core.Tables;
 import coterie.storage.table.ShardTable;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -178,6 +180,7 @@ final class Prefetcher {
         try {
             view.open();
             try {
+                Tables.loadChecksum(view, table, recordKey);
                 ByteBuffer stored = view.get(table, recordKey);
                 if (stored != null) {
                     touchPages(stored);
@@ -187,7 +190,7 @@ final class Prefetcher {
             }
         } catch (ClosedStoreException _) {
             return; // the real read detects the closed store
-        } catch (UncheckedIOException e) {
+        } catch (UncheckedIOException | CorruptShardException e) {
             LOG.log(System.Logger.Level.DEBUG, "could not be prefetched", e);
         } finally {
             views.add(view);

@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.log.MarkStore;
 import coterie.storage.log.Segment;
 import coterie.storage.log.SegmentStore;
 import java.io.EOFException;
@@ -46,6 +47,11 @@ final class SegmentFile implements Segment {
             @Override
             public Segment create(int index, long bytes) throws IOException {
                 return SegmentFile.create(dir, index, bytes);
+            }
+
+            @Override
+            public MarkStore openMark() {
+                return new MarkFile(dir);
             }
         };
     }

@@ -48,6 +48,7 @@ final class ShardThreads implements EngineRuntime {
     private final CountDownLatch closeRequested = new CountDownLatch(1);
     private final CompletableFuture<@Nullable Void> terminated = new CompletableFuture<>();
     private volatile Runnable releaseResources = () -> {};
+    private volatile Runnable corruptionListener = () -> {};
     private volatile boolean isCrashSimulated;
 
     /**
@@ -173,6 +174,22 @@ final class ShardThreads implements EngineRuntime {
     @Override
     public void wakeWriter() {
         wakeSignal.release();
+    }
+
+    void setCorruptionListener(Runnable listener) {
+        corruptionListener = listener;
+    }
+
+    @Override
+    public void onCorruption() {
+        corruptionListener.run();
+        wakeWriter();
+    }
+
+    /** Ends the threads of a shard that could not be opened. */
+    void abandon() {
+        closeRequested.countDown();
+        shutDown();
     }
 
     @Override

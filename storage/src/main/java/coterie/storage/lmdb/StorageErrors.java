@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.core.CorruptShardException;
 import java.io.IOException;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
@@ -7,6 +8,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.nio.charset.Charset;
+import java.util.Set;
 import org.lmdbjava.Env;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.LmdbNativeException;
@@ -29,6 +31,10 @@ final class StorageErrors {
     /** Linux's EDQUOT. */
     private static final int QUOTA_EXCEEDED = 122;
 
+    /** MDB_PAGE_NOTFOUND, MDB_CORRUPTED, MDB_CURSOR_FULL, MDB_PAGE_FULL and MDB_INCOMPATIBLE. */
+    private static final Set<Integer> CORRUPTION_CODES =
+            Set.of(-30797, -30796, -30787, -30786, -30784);
+
     private StorageErrors() {}
 
     /**
@@ -50,6 +56,13 @@ final class StorageErrors {
                 || (e instanceof LmdbNativeException lmdbError
                         && (lmdbError.getResultCode() == NO_SPACE
                                 || lmdbError.getResultCode() == QUOTA_EXCEEDED));
+    }
+
+    static void throwIfCorruption(LmdbException e) {
+        if (e instanceof LmdbNativeException lmdbError
+                && CORRUPTION_CODES.contains(lmdbError.getResultCode())) {
+            throw new CorruptShardException("LMDB cannot read it: " + e.getMessage(), e);
+        }
     }
 
     /** Describes the cause for an operator, without LMDB's codes. */

@@ -38,6 +38,11 @@ public final class CommitLog implements AutoCloseable {
 
     private final SegmentStore segmentStore;
     private final List<Segment> segments;
+    private final MarkStore markStore;
+    private final @Nullable LogMark markAtStart;
+    private long markedSynced;
+    private long markedReleased;
+    private volatile boolean hasSingleCopyRecords;
 
     /** Maps a segment's index to the number of its last entry. */
     private final Map<Integer, Long> lastEntryBySegment = new TreeMap<>();
@@ -57,6 +62,9 @@ public final class CommitLog implements AutoCloseable {
     private CommitLog(SegmentStore segmentStore, List<Segment> segments) {
         this.segmentStore = segmentStore;
         this.segments = segments;
+        this.markStore = segmentStore.openMark();
+        this.markAtStart = LogMark.decode(markStore.read());
+        this.hasSingleCopyRecords = markAtStart != null && markAtStart.hasSingleCopyRecords();
     }
 
     /** Opens the log in a segment store, which may be empty. */
@@ -73,9 +81,46 @@ public final class CommitLog implements AutoCloseable {
         return retainOnly(LogTail.of(scanEntries(), tailRunId, afterNumber));
     }
 
-    /** Returns the entries of the most recent run that wrote any. */
-    public LogTail latestTail() throws IOException {
-        return retainOnly(LogTail.latest(scanEntries()));
+    /** The mark that the last run left, or null if it is missing or corrupt. */
+    public @Nullable LogMark markAtStart() {
+        return markAtStart;
+    }
+
+    /** Whether the shard has run before. */
+    public boolean wasUsed() {
+        return markAtStart != null || !segments.isEmpty();
+    }
+
+    /** See {@link LogMark}. Thread-safe. */
+    public boolean hasSingleCopyRecords() {
+        return hasSingleCopyRecords;
+    }
+
+    /** Takes effect with the next append or release. */
+    public void setHasSingleCopyRecords(boolean hasAny) {
+        hasSingleCopyRecords = hasAny;
+    }
+
+    /** Durably records that the tables hold all entries, of which the last has this number. */
+    public void resetMark(long number, boolean hasAnySingleCopyRecord) {
+        markedSynced = number;
+        markedReleased = number;
+        hasSingleCopyRecords = hasAnySingleCopyRecord;
+        writeMark(true);
+    }
+
+    private void writeMark(boolean mustSync) {
+        try {
+            markStore.write(
+                    new LogMark(markedSynced, markedReleased, hasSingleCopyRecords).encode());
+            if (mustSync) {
+                markStore.sync();
+            }
+        } catch (IOException _) {
+            // A full disk must not prevent a start or a delete. An older mark is still true, and
+            // the
+            // next entry tries again.
+        }
     }
 
     /**
@@ -194,6 +239,8 @@ public final class CommitLog implements AutoCloseable {
         segment.write(entryBuffer.array(), (int) bytes, writeOffset);
         lastEntryBySegment.put(segment.index(), number);
         writeOffset += bytes;
+        markedSynced = number;
+        writeMark(false);
         return bytes;
     }
 
@@ -220,6 +267,8 @@ public final class CommitLog implements AutoCloseable {
      */
     public void releaseUpTo(long upTo) throws IOException {
         releasedUpTo = upTo;
+        markedReleased = upTo;
+        writeMark(false);
         dropSpareBeyond(maxSpareBytes);
     }
 
@@ -273,5 +322,6 @@ public final class CommitLog implements AutoCloseable {
         for (Segment segment : segments) {
             segment.close();
         }
+        markStore.close();
     }
 }

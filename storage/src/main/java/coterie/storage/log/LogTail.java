@@ -46,19 +46,6 @@ public final class LogTail {
         return new LogTail(locations, afterNumber + 1);
     }
 
-    /** Selects all surviving entries of the most recent run that wrote any. */
-    static LogTail latest(Collection<Location> allLocations) {
-        if (allLocations.isEmpty()) {
-            return new LogTail(Collections.emptyNavigableMap(), 1);
-        }
-        Location newest =
-                Collections.max(
-                        allLocations,
-                        (a, b) -> Long.compare(a.header().number(), b.header().number()));
-        LogTail runTail = of(allLocations, newest.header().runId(), 0);
-        return new LogTail(runTail.locations, runTail.locations.firstKey());
-    }
-
     /** The numbers of the intact entries, in ascending order. */
     public Collection<Long> entryNumbers() {
         return Collections.unmodifiableCollection(locations.keySet());

@@ -21,4 +21,6 @@ public interface SegmentStore {
      * @throws IOException if the disk is full; no partial segment is left behind
      */
     Segment create(int index, long bytes) throws IOException;
+
+    MarkStore openMark();
 }

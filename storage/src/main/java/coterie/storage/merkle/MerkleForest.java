@@ -80,6 +80,18 @@ public final class MerkleForest {
         return trees == null ? initiallyTrusted : trees.isTrusted();
     }
 
+    /**
+     * The digest of a partition's records with at least this replica count, or null if it is not
+     * trusted.
+     */
+    public @Nullable VersionDigest rootDigest(PartitionId partition, int minReplicaCount) {
+        PartitionTrees trees = partitions[partition.value()];
+        if (!isTrusted(partition)) {
+            return null;
+        }
+        return trees == null ? VersionDigest.NONE : trees.digest(minReplicaCount, 0, 0);
+    }
+
     /** Applies a committed change to a record. */
     public void apply(RecordChange change) {
         treesForUpdate(change.partition()).apply(change);

@@ -7,13 +7,14 @@ import coterie.storage.Slot;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.PendingRepairCodec;
+import java.nio.ByteBuffer;
 
 /** Builds the keys of table rows. */
 public final class RowKeys {
 
     private RowKeys() {}
 
-    static byte[] hint(Slot.Hint slot) {
+    public static byte[] hint(Slot.Hint slot) {
         Output out = new Output(KeyCodec.MAX_HINT_BYTES);
         KeyCodec.encodeHintKey(out, slot.target(), slot.key());
         return out.toBytes();
@@ -53,5 +54,12 @@ public final class RowKeys {
         Output out = new Output();
         out.u64(value);
         return out.toBytes();
+    }
+
+    /** Copies the key that a cursor returned. */
+    public static byte[] copyOf(ByteBuffer key) {
+        byte[] bytes = new byte[key.remaining()];
+        key.get(key.position(), bytes);
+        return bytes;
     }
 }

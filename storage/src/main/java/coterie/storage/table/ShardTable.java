@@ -1,6 +1,7 @@
 package coterie.storage.table;
 
 import coterie.storage.binary.MalformedException;
+import java.util.EnumSet;
 import java.util.List;
 
 /** The tables in which a shard stores its data. */
@@ -47,7 +48,13 @@ public enum ShardTable {
      * The partial totals of a map's counters that this replica considers safe to fold (sum into
      * one), keyed by record key.
      */
-    FOLDS(12, "folds");
+    FOLDS(12, "folds"),
+    /** The checksums of the rows of all other tables, in blocks of consecutive rows. */
+    CHECKSUMS(13, "checksums");
+
+    /** The tables whose rows have an entry in {@link #CHECKSUMS}. */
+    public static final List<ShardTable> CHECKSUMMED =
+            List.copyOf(EnumSet.complementOf(EnumSet.of(CHECKSUMS)));
 
     /** The tables that a shard maintains in addition to its records. */
     public static final List<ShardTable> SIDE_TABLES =
@@ -84,7 +91,7 @@ public enum ShardTable {
      */
     public static ShardTable fromLogNumber(int number) throws MalformedException {
 
-        if (number >= ALL.size() || number == SHARD.number || number == TREES.number) {
+        if (number >= CHECKSUMS.number || number == SHARD.number || number == TREES.number) {
             throw new MalformedException("log row refers to unknown table " + number);
         }
         return ALL.get(number);

@@ -73,6 +73,8 @@ public final class SimulatedDisk {
     private int oversizedTransactions;
     private long scannedValues;
     private boolean failsCursors;
+    private boolean isDamaged;
+    private boolean hasChecksums = true;
     private boolean keepsActorOfCorruptRecords;
 
     private static Map<ShardTable, NavigableMap<byte[], byte[]>> emptyTables() {
@@ -93,10 +95,13 @@ public final class SimulatedDisk {
         expectedTables.forEach((table, rows) -> copy.expectedRows(table).putAll(rows));
         copy.recordsBeforeCorruption.putAll(recordsBeforeCorruption);
         copy.rowsWithRepeatedValue.addAll(rowsWithRepeatedValue);
-        log.copyTo(copy.log);
+        log.copySegmentsTo(copy.log);
+        log.copyMarkTo(copy.log);
+        copy.isDamaged = isDamaged;
         copy.undoLog.addAll(undoLog);
         copy.lastEntryNumber = lastEntryNumber;
         copy.state = state;
+        copy.hasChecksums = hasChecksums;
         copy.usedBytes = usedBytes;
         copy.endBytes = endBytes;
         return copy;
@@ -135,6 +140,24 @@ public final class SimulatedDisk {
      */
     public void keepActorOfCorruptRecords() {
         keepsActorOfCorruptRecords = true;
+        disableChecksums();
+    }
+
+    /**
+     * Makes the shard keep no table of checksums, as before an upgrade is final. It takes effect at
+     * the next start.
+     */
+    public void disableChecksums() {
+        hasChecksums = false;
+        table(ShardTable.CHECKSUMS).clear();
+    }
+
+    boolean isDamaged() {
+        return isDamaged;
+    }
+
+    boolean hasChecksums() {
+        return hasChecksums;
     }
 
     // Expected state after recovery
@@ -153,9 +176,16 @@ public final class SimulatedDisk {
         return state == null || state.mayHaveLostData();
     }
 
-    /** Throws if the tables of a newly opened engine differ from the model. */
+    /**
+     * Throws if the tables of a newly opened engine differ from the model. After damage, the model
+     * follows the tables.
+     */
     public void checkRecovered() {
-        for (ShardTable table : ShardTable.values()) {
+        if (isDamaged) {
+            tables.forEach((table, rows) -> expectedTables.put(table, new TreeMap<>(rows)));
+            undoLog.clear();
+        }
+        for (ShardTable table : ShardTable.CHECKSUMMED) {
             boolean isUnlogged = table == ShardTable.SHARD || table == ShardTable.TREES;
             if (!isUnlogged && !haveSameRows(table(table), expectedRows(table))) {
                 throw new IllegalStateException(
@@ -243,9 +273,43 @@ public final class SimulatedDisk {
         return existed;
     }
 
-    /** Loses the saved Merkle trees, so that the next start has to rebuild them. */
+    /**
+     * Loses the saved Merkle trees and the checksums, so that the next start has to rebuild them.
+     */
     public void loseTrees() {
         table(ShardTable.TREES).clear();
+        table(ShardTable.CHECKSUMS).clear();
+    }
+
+    /** Makes a flushed row vanish. */
+    public void loseRow(ShardTable table, byte[] key) {
+        isDamaged = true;
+        table(table).remove(key);
+    }
+
+    /** Flips the last bit of a flushed row's key. */
+    public void flipKey(ShardTable table, byte[] key) {
+        byte[] flipped = key.clone();
+        flipped[flipped.length - 1] ^= 1;
+        table(table).put(flipped, Objects.requireNonNull(table(table).get(key)));
+        loseRow(table, key);
+    }
+
+    /** Loses all writes to a table since the {@link #copy} was made. */
+    public void revertTable(ShardTable table, SimulatedDisk older) {
+        isDamaged = true;
+        tables.put(table, new TreeMap<>(older.table(table)));
+    }
+
+    /** Loses all log entries since the {@link #copy} was made. */
+    public void revertLog(SimulatedDisk older) {
+        isDamaged = true;
+        older.log.copySegmentsTo(log);
+    }
+
+    /** Loses all writes of the log's mark since the {@link #copy} was made. */
+    public void revertLogMark(SimulatedDisk older) {
+        older.log.copyMarkTo(log);
     }
 
     // Backend for the engine
@@ -254,7 +318,8 @@ public final class SimulatedDisk {
         return new Engine.Disk(
                 new SimulatedTables(this, settings.mapSize().maxBytes()),
                 log,
-                space.withReserve(settings.reserveBytes()));
+                space.withReserve(settings.reserveBytes()),
+                false);
     }
 
     /** From now on no cursor can be opened. */

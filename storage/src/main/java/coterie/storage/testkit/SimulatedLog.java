@@ -1,5 +1,6 @@
 package coterie.storage.testkit;
 
+import coterie.storage.log.MarkStore;
 import coterie.storage.log.Segment;
 import coterie.storage.log.SegmentStore;
 import coterie.storage.testkit.SimulatedSpace.FullException;
@@ -29,13 +30,23 @@ public final class SimulatedLog implements SegmentStore {
     private Runnable onFailure = () -> {};
     private @Nullable RandomGenerator crashRandom;
     private boolean hasCrashed;
+    private byte[] mark = {};
+
+    /** A power loss may undo the mark's last write. */
+    private byte[] durableMark = {};
 
     SimulatedLog(SimulatedSpace space, EntryListener listener) {
         this.space = space;
         this.listener = listener;
     }
 
-    void copyTo(SimulatedLog other) {
+    void copyMarkTo(SimulatedLog other) {
+        other.mark = mark;
+        other.durableMark = durableMark;
+    }
+
+    void copySegmentsTo(SimulatedLog other) {
+        other.segments.clear();
         segments.forEach((index, segment) -> other.segments.put(index, segment.copyTo(other)));
     }
 
@@ -57,6 +68,30 @@ public final class SimulatedLog implements SegmentStore {
         SimulatedSegment segment = new SimulatedSegment(this, index, bytes);
         segments.put(index, segment);
         return segment;
+    }
+
+    @Override
+    public MarkStore openMark() {
+        return new MarkStore() {
+            @Override
+            public byte[] read() {
+                return mark;
+            }
+
+            @Override
+            public void write(byte[] bytes) {
+                durableMark = mark;
+                mark = bytes;
+            }
+
+            @Override
+            public void sync() {
+                durableMark = mark;
+            }
+
+            @Override
+            public void close() {}
+        };
     }
 
     void onDeleted(int segment) {
@@ -125,6 +160,7 @@ public final class SimulatedLog implements SegmentStore {
         crashRandom = random;
         hasCrashed = false;
         task.run();
+        mark = durableMark;
         crashRandom = null;
     }
 }

@@ -2,6 +2,7 @@ package coterie.storage.testkit;
 
 import coterie.ring.Partitioner;
 import coterie.storage.Mailbox;
+import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.Engine;
 import coterie.storage.core.EngineRuntime;
 import coterie.storage.core.StorageSettings;
@@ -69,6 +70,9 @@ public final class SimulatedShard implements EngineRuntime {
         }
         engine.enableDeltaLogging();
         engine.enablePatchLogging();
+        if (disk.hasChecksums()) {
+            engine.enableChecksums();
+        }
         disk.checkRecovered();
     }
 
@@ -141,12 +145,23 @@ public final class SimulatedShard implements EngineRuntime {
      * Propagates I/O errors. Simulated disks never fail permanently, so an error that stops a shard
      * is a bug in the engine.
      */
-    private static void runUnchecked(EngineRuntime.DiskTask work) {
+    private void runUnchecked(EngineRuntime.DiskTask work) {
         try {
             work.run();
+        } catch (CorruptShardException e) {
+            stopAsCorrupt(e);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Corruption that no test has caused is a bug in the engine. */
+    private void stopAsCorrupt(CorruptShardException corruption) {
+        if (!disk.isDamaged()) {
+            throw corruption;
+        }
+        finished = true;
+        engine.writer().stop(corruption);
     }
 
     private void runWriterIteration() {
@@ -216,6 +231,7 @@ public final class SimulatedShard implements EngineRuntime {
         private final DiskTask work;
         private boolean done;
         private @Nullable IOException failure;
+        private @Nullable CorruptShardException corruption;
 
         PendingCommit(DiskTask work) {
             this.work = work;
@@ -229,6 +245,8 @@ public final class SimulatedShard implements EngineRuntime {
                     work.run();
                 } catch (IOException e) {
                     failure = e;
+                } catch (CorruptShardException e) {
+                    corruption = e;
                 }
                 wakeWriter();
             }
@@ -244,6 +262,9 @@ public final class SimulatedShard implements EngineRuntime {
             run();
             if (failure != null) {
                 throw failure;
+            }
+            if (corruption != null) {
+                throw corruption;
             }
         }
     }

@@ -2,7 +2,10 @@ package coterie.storage.core;
 
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.LogTail;
+import coterie.storage.table.ShardTable;
+import coterie.storage.testkit.SimulatedDisk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
@@ -56,5 +59,19 @@ public final class EngineInternals {
     public static LogTail unflushedEntries(SortedTables tables, CommitLog log) throws IOException {
         ShardState state = new Tables(tables, System.getLogger("test")).readState();
         return log.tail(Objects.requireNonNull(state).runId(), state.commitNumber());
+    }
+
+    /** Makes the checksums match whatever rows a stopped shard has. */
+    public static void forgeChecksums(SimulatedDisk disk) throws IOException {
+        disk.table(ShardTable.CHECKSUMS).clear();
+        RowChecksums checksums = new RowChecksums(disk.open(StorageSettings.defaults(1)).tables());
+        checksums.enable(1);
+        for (ShardTable table : ShardTable.CHECKSUMMED) {
+            checksums.addToPendingRows(table, null);
+        }
+    }
+
+    public static boolean failsOwnChecksum(ShardTable table, ByteBuffer value) {
+        return RowRules.failsOwnChecksum(table, value);
     }
 }

@@ -162,6 +162,7 @@ final class ShardTreesTest {
         flush();
         shard.disk().table(ShardTable.TREES).clear();
         shard.disk().table(ShardTable.TREES).putAll(oldCheckpoint);
+        shard.disk().disableChecksums();
         shard.crash();
 
         assertThat(root().trusted()).isFalse();

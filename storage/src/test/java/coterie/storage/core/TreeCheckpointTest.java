@@ -133,6 +133,7 @@ final class TreeCheckpointTest {
         COLLECTION.forEach(key -> write(key, 1, 3));
         settle();
         shard.shutDown();
+        shard.disk().disableChecksums();
         byte[] firstChangesKey = {-1, -2};
         SortedMap<byte[], byte[]> outdated = new TreeMap<>(savedRows().tailMap(firstChangesKey));
         savedRows().tailMap(firstChangesKey).clear();

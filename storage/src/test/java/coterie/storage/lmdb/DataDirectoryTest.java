@@ -6,10 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
+import coterie.storage.CoordinatedWrite;
+import coterie.storage.ShardCorruption;
 import coterie.storage.ShardMap;
+import coterie.storage.UpdateOutcome;
 import coterie.storage.core.Engine;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.lmdb.DirectoryRejectedException.Reason;
+import coterie.storage.version.Content;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -184,14 +188,45 @@ final class DataDirectoryTest {
     }
 
     @Test
-    void shardWithInvalidLmdbFileIsRejected() throws IOException {
+    void corruptShardOpensStoppedAndKeepsItsFilesWhenSetAside() throws IOException {
         try (DataDirectory directory = open(CLUSTER, N1, SETTINGS)) {
             Files.createDirectories(path().resolve("shard-0"));
             Files.write(path().resolve("shard-0").resolve("data.mdb"), new byte[20_000]);
-            assertThatThrownBy(() -> directory.openShard(0, new Partitioner(8), Runnable::run))
-                    .isInstanceOf(DirectoryRejectedException.class)
-                    .hasMessageContaining("shard-0");
+
+            Engine engine = directory.openShard(0, new Partitioner(8), Runnable::run);
+
+            assertThat(engine.corruption())
+                    .isEqualTo(new ShardCorruption("page 0 has a wrong number or type", false));
+            assertThat(engine.isStopped()).isTrue();
+            assertThatThrownBy(() -> directory.buckets(false)).hasMessageContaining("corrupt");
+            directory.simulateCrash();
+            assertThat(directory.setAside(0).resolve("data.mdb"))
+                    .hasBinaryContent(new byte[20_000]);
+            assertThat(path().resolve("shard-0")).doesNotExist();
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void lostShardStillKnowsWhetherItHadARecordWithOneCopy(int n) throws IOException {
+        DataDirectory directory = open(CLUSTER, N1, SETTINGS);
+        CompletableFuture<UpdateOutcome> outcome = new CompletableFuture<>();
+        directory
+                .openShard(0, new Partitioner(8), Runnable::run)
+                .update(
+                        LmdbTestStore.key("k"),
+                        new CoordinatedWrite(
+                                null, new Content("a/b", new byte[1]), 0, n, LmdbTestStore.LIMITS),
+                        outcome::complete);
+        assertThat(outcome.join()).isInstanceOf(UpdateOutcome.Durable.class);
+        directory.simulateCrash();
+        Files.delete(path().resolve("shard-0").resolve("data.mdb"));
+
+        DataDirectory reopened = open(CLUSTER, N1, SETTINGS);
+
+        assertThat(reopened.openShard(0, new Partitioner(8), Runnable::run).corruption())
+                .isEqualTo(new ShardCorruption("it is missing or empty", n == 1));
+        reopened.simulateCrash();
     }
 
     @Test

@@ -59,14 +59,17 @@ final class LmdbHarness implements EngineHarness {
     private LmdbShard open() {
         long maxMapBytes = capacityBytes + RESERVE_BYTES + EngineInternals.HEADROOM_BYTES;
         try {
-            return LmdbShard.open(
-                    directory,
-                    PARTITIONER,
-                    this::post,
-                    settings.withMapSize(1 << 20, maxMapBytes),
-                    new Semaphore(1),
-                    () -> wallMillis,
-                    random);
+            LmdbShard opened =
+                    LmdbShard.open(
+                            directory,
+                            PARTITIONER,
+                            this::post,
+                            settings.withMapSize(1 << 20, maxMapBytes),
+                            new Semaphore(1),
+                            () -> wallMillis,
+                            random);
+            opened.engine().enableChecksums();
+            return opened;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

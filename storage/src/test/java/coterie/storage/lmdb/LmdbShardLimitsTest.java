@@ -2,7 +2,6 @@ package coterie.storage.lmdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.ring.Key;
 import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.UpdateOutcome;
@@ -10,7 +9,6 @@ import coterie.storage.UpdateOutcome.Cause;
 import coterie.storage.core.Durability;
 import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.table.ShardTable;
 import coterie.storage.version.Content;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -185,23 +183,6 @@ final class LmdbShardLimitsTest {
             while (store.writerPermits.availablePermits() == 0) {
                 Thread.onSpinWait();
             }
-        }
-    }
-
-    @Test
-    void corruptShardStateRenewsIncarnationAndKeepsRecords() throws IOException {
-        Key key = LmdbTestStore.key("k");
-        long oldIncarnation;
-        try (LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, new Random(1))) {
-            oldIncarnation = store.engine.incarnation();
-            store.update(key, LmdbTestStore.put("v"));
-        }
-        try (LmdbTables tables = LmdbTables.open(directory, SETTINGS)) {
-            tables.corruptRow(ShardTable.SHARD, EngineInternals.STATE_KEY);
-        }
-        try (LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, new Random(2))) {
-            assertThat(store.engine.incarnation()).isNotEqualTo(oldIncarnation);
-            assertThat(store.read(key).siblings().values()).hasSize(1);
         }
     }
 

@@ -22,10 +22,9 @@ import coterie.storage.Update;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.core.Durability;
 import coterie.storage.core.Engine;
-import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.table.ShardTable;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -121,8 +120,7 @@ final class LmdbSideTableTest {
     }
 
     @Test
-    void shardWithCorruptStateReusesNoSequenceNumberAndReportsPossibleDataLoss()
-            throws IOException {
+    void shardWithLostLogReusesNoSequenceNumberAndDropsItsHints() throws IOException {
         long repairCommit;
         long order;
         try (LmdbTestStore store = open(SETTINGS)) {
@@ -135,8 +133,11 @@ final class LmdbSideTableTest {
             repairCommit =
                     Objects.requireNonNull(store.engine.pendingRepairs().get(PENDING_REPAIR));
             assertThat(store.engine.mayHaveLostData()).isFalse();
-            store.shard.tables().corruptRow(ShardTable.SHARD, EngineInternals.STATE_KEY);
+        }
+        try (LmdbTestStore store = open(SETTINGS)) {
+            store.update(LmdbTestStore.key("plum"), LmdbTestStore.put("lost"));
             store.shard.simulateCrash();
+            Files.delete(store.shard.directory().resolve("log-0"));
         }
         try (LmdbTestStore store = open(SETTINGS)) {
             assertThat(store.engine.mayHaveLostData()).isTrue();
@@ -146,7 +147,7 @@ final class LmdbSideTableTest {
                     .isGreaterThan(Math.max(repairCommit, tombstoneCommit));
             Key other = LmdbTestStore.key("pear");
             update(store, new Slot.Hint(N2, other), LmdbTestStore.put("x"));
-            assertThat(hints(store)).extracting(HintScan.Entry::key).containsExactly(KEY, other);
+            assertThat(hints(store)).extracting(HintScan.Entry::key).containsExactly(other);
             assertThat(hints(store).getLast().hint().order()).isGreaterThan(order);
         }
     }

@@ -1,6 +1,7 @@
 package coterie.storage.lmdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
@@ -11,9 +12,11 @@ import coterie.storage.RegisterRowUpdate;
 import coterie.storage.RegisterUpdateListener;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.binary.MalformedException;
+import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.log.CommitLog;
+import coterie.storage.log.LogMark;
 import coterie.storage.log.LogTail;
 import coterie.storage.table.ShardTable;
 import java.io.IOException;
@@ -113,12 +116,18 @@ final class LogReplayTest {
         int lastEntryOffset = writeThreeKeysAndCrash();
         copyShard();
         int length;
+        long lastEntry;
         try (LmdbTables tables = LmdbTables.open(shardDirectory(), SETTINGS);
                 CommitLog log = CommitLog.open(LogDirectory.of(shardDirectory()))) {
             LogTail tail = EngineInternals.unflushedEntries(tables, log);
             assertThat(tail.entryNumbers()).hasSize(3);
-            length = 32 + tail.read(Collections.max(tail.entryNumbers())).remaining();
+            lastEntry = Collections.max(tail.entryNumbers());
+            length = 32 + tail.read(lastEntry).remaining();
         }
+        // An entry is marked only after its sync.
+        Files.write(
+                shardDirectory().resolve(MarkFile.FILE_NAME),
+                new LogMark(lastEntry - 1, 1, false).encode());
         for (int cut = 0; cut < length; cut += 7) {
             copyShard();
             byte[] bytes = Files.readAllBytes(copyDirectory().resolve(LOG));
@@ -182,22 +191,48 @@ final class LogReplayTest {
     }
 
     @Test
-    void logIsReplayedDespiteCorruptShardState() throws IOException {
-        try (LmdbTestStore store = open(shardDirectory())) {
-            assertThat(putPartitionRow(store)).isEqualTo(RegisterRow.Missing.MISSING);
-        }
+    void logIsNotReplayedWithoutTheShardsState() throws IOException {
         writeThreeKeysAndCrash();
         try (LmdbTables tables = LmdbTables.open(shardDirectory(), SETTINGS)) {
             tables.corruptRow(ShardTable.SHARD, EngineInternals.STATE_KEY);
         }
+        assertThatThrownBy(() -> open(shardDirectory())).isInstanceOf(CorruptShardException.class);
+
+        Files.delete(shardDirectory().resolve(LmdbTables.FILE_NAME));
+        assertThatThrownBy(() -> open(shardDirectory())).hasMessage("it is missing or empty");
+
+        // As in a directory of an older release.
+        Files.delete(shardDirectory().resolve(MarkFile.FILE_NAME));
+        assertThatThrownBy(() -> open(shardDirectory()))
+                .hasMessage("it has lost the shard's state");
+    }
+
+    @Test
+    void corruptLastEntryIsNotTakenForATornOne() throws IOException {
         try (LmdbTestStore store = open(shardDirectory())) {
+            acknowledgeDataLoss(store);
+        }
+        int lastEntryOffset = writeThreeKeysAndCrash();
+        copyShard();
+        flipLogBit(lastEntryOffset + 90, 0);
+
+        try (LmdbTestStore store = open(copyDirectory())) {
             assertThat(store.engine.mayHaveLostData()).isTrue();
-            assertThat(putPartitionRow(store))
-                    .as("partition row after data loss")
-                    .isEqualTo(RegisterRow.Missing.MISSING);
-            assertThat(hasKey(store, "apple")).isTrue();
-            assertThat(hasKey(store, "plum")).isTrue();
-            put(store, "cherry");
+            assertThat(hasKey(store, "pear")).isTrue();
+        }
+    }
+
+    @Test
+    void keyWhoseFirstEntryIsLostIsStillListed() throws IOException {
+        LmdbTestStore store = open(shardDirectory());
+        put(store, "apple");
+        put(store, "apple");
+        store.shard.simulateCrash();
+        copyShard();
+        flipLogBit(90, 0);
+
+        try (LmdbTestStore reopened = open(copyDirectory())) {
+            assertThat(reopened.engine.buckets(false)).containsExactly("shop");
         }
     }
 

@@ -54,7 +54,7 @@ final class CommitLogTest {
 
     private List<Path> files() throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
-            return files.sorted().toList();
+            return files.filter(file -> !file.endsWith("synced")).sorted().toList();
         }
     }
 
@@ -87,8 +87,7 @@ final class CommitLogTest {
     @Test
     void missingLogIsEmpty() throws IOException {
         assertThat(tail(RUN_ID, 0).entryNumbers()).isEmpty();
-        assertThat(CommitLog.open(LogDirectory.of(directory)).latestTail().entryNumbers())
-                .isEmpty();
+
         assertThat(files()).isEmpty();
     }
 
@@ -187,22 +186,6 @@ final class CommitLogTest {
         }
         assertThat(tail(RUN_ID + 1, 2).entryNumbers()).containsExactly(3L);
         assertThat(tail(RUN_ID + 1, 2).hasGap()).isFalse();
-    }
-
-    @Test
-    void latestTailSelectsRunWithHighestEntryNumber() throws IOException {
-        try (CommitLog log = open(RUN_ID)) {
-            for (long number = 1; number <= 5; number++) {
-                append(log, number);
-            }
-        }
-        try (CommitLog log = open(RUN_ID + 1)) {
-            append(log, 7);
-            append(log, 8);
-        }
-        LogTail latest = CommitLog.open(LogDirectory.of(directory)).latestTail();
-        assertThat(latest.entryNumbers()).containsExactly(7L, 8L);
-        assertThat(latest.hasGap()).isFalse();
     }
 
     @Test

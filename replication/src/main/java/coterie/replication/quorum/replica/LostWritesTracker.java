@@ -1,6 +1,7 @@
 package coterie.replication.quorum.replica;
 
 import coterie.replication.repair.hint.DroppedHintRepair;
+import coterie.replication.shard.CorruptKeys;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -47,6 +48,7 @@ public final class LostWritesTracker {
 
     private final ShardContext shard;
     private final DroppedHintRepair droppedHintRepair;
+    private final CorruptKeys corruptRecords;
     private final Set<Key> recoveringKeys = new TreeSet<>();
     private final Set<PartitionId> partitionsToReschedule = new TreeSet<>();
 
@@ -56,6 +58,26 @@ public final class LostWritesTracker {
     public LostWritesTracker(ShardContext shard, DroppedHintRepair droppedHintRepair) {
         this.shard = shard;
         this.droppedHintRepair = droppedHintRepair;
+        this.corruptRecords = new CorruptKeys(shard.environment(), this::checkAndRecover);
+    }
+
+    /** The records that are known to be corrupt or unverified. */
+    public CorruptKeys corruptRecords() {
+        return corruptRecords;
+    }
+
+    private void checkAndRecover(Key key, Runnable onWhole) {
+        shard.engine()
+                .read(
+                        key,
+                        lookup -> {
+                            if (lookup.verified()) {
+                                onWhole.run();
+                            } else if (peers(shard.rings().partitionOf(key)).stream()
+                                    .allMatch(shard::isResponsive)) {
+                                recoverRecord(key);
+                            }
+                        });
     }
 
     /**
@@ -204,6 +226,7 @@ public final class LostWritesTracker {
      * many recoveries are.
      */
     public void recoverRecord(Key key) {
+        boolean _ = corruptRecords.add(key);
         if (recoveringKeys.size() < RecordRecovery.MAX_IN_FLIGHT && recoveringKeys.add(key)) {
             droppedHintRepair.onCorruptRecord(shard.rings().partitionOf(key));
             List<NodeId> peers =

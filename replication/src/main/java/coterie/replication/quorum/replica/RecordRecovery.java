@@ -39,7 +39,7 @@ final class RecordRecovery extends Operation<Boolean> {
 
     /**
      * The maximum number of concurrent recoveries per shard. A record that is skipped is recovered
-     * when it is read again.
+     * later.
      */
     static final int MAX_IN_FLIGHT = 64;
 

@@ -1,0 +1,67 @@
+package coterie.replication.shard;
+
+import coterie.ring.Key;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+
+/**
+ * Remembers the keys whose local rows are corrupt, and repeats their repair until they are whole.
+ */
+public final class CorruptKeys {
+
+    /** Further keys are left to the next pass of the scrub. */
+    public static final int CAPACITY = 1_024;
+
+    static final long RETRY_NANOS = 1_000_000_000L;
+
+    private final Environment environment;
+    private final BiConsumer<Key, Runnable> checkAndRepair;
+    private final Set<Key> keys = new TreeSet<>();
+    private volatile int count;
+    private boolean isRetryScheduled;
+
+    /**
+     * @param checkAndRepair runs its second argument if the key is whole, and otherwise starts a
+     *     repair
+     */
+    public CorruptKeys(Environment environment, BiConsumer<Key, Runnable> checkAndRepair) {
+        this.environment = environment;
+        this.checkAndRepair = checkAndRepair;
+    }
+
+    /** Returns false if there is no space for the key. */
+    public boolean add(Key key) {
+        if (keys.size() < CAPACITY) {
+            keys.add(key);
+            count = keys.size();
+        }
+        scheduleRetry();
+        return keys.contains(key);
+    }
+
+    private void scheduleRetry() {
+        if (!isRetryScheduled && !keys.isEmpty()) {
+            isRetryScheduled = true;
+            environment.schedule(
+                    RETRY_NANOS,
+                    () -> {
+                        List.copyOf(keys)
+                                .forEach(key -> checkAndRepair.accept(key, () -> remove(key)));
+                        isRetryScheduled = false;
+                        scheduleRetry();
+                    });
+        }
+    }
+
+    private void remove(Key key) {
+        keys.remove(key);
+        count = keys.size();
+    }
+
+    /** Thread-safe. */
+    public int count() {
+        return count;
+    }
+}

@@ -1,0 +1,40 @@
+package coterie.replication.strong;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import coterie.replication.testkit.Seeds;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class DiskDamageSimulationTest {
+
+    private static void run(Seeds seeds, DiskDamageSimulation.Fault fault) {
+        for (long seed : seeds) {
+            assertThatCode(() -> new DiskDamageSimulation(seed, fault).run())
+                    .as("seed %d", seed)
+                    .doesNotThrowAnyException();
+        }
+    }
+
+    @Test
+    void damagedDiskMisleadsNoClientOrReplica() {
+        run(new Seeds(1, 20), DiskDamageSimulation.Fault.NONE);
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("disk-damage")
+    void damagedDiskMisleadsNoClientOrReplicaInManyRuns() {
+        run(Seeds.fromPropertyOrFirst(2_000), DiskDamageSimulation.Fault.NONE);
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    @Tag("ci")
+    void plantedFaultIsFound(DiskDamageSimulation.Fault fault) {
+        assertThatThrownBy(() -> run(new Seeds(1, 300), fault)).hasMessageContaining("[wrong ");
+    }
+}

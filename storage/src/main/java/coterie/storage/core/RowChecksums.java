@@ -1,0 +1,198 @@
+package coterie.storage.core;
+
+import coterie.storage.KeyRange;
+import coterie.storage.core.SortedTables.Transaction;
+import coterie.storage.table.RowKeys;
+import coterie.storage.table.ShardTable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a checksum of every row in a separate table, and verifies each read against it.
+ *
+ * <p>A checksum inside a row is lost together with the row, and a stale row still matches its own.
+ * Stored apart, it also reveals a row that has vanished, returned or moved to another key
+ * (Alagappan et al., "Protocol-Aware Recovery for Consensus-Based Storage", FAST 2018).
+ */
+final class RowChecksums {
+
+    private final SortedTables store;
+    private volatile boolean isEnabled;
+    private volatile boolean isComplete;
+
+    RowChecksums(SortedTables store) {
+        this.store = store;
+        refresh();
+    }
+
+    private void refresh() {
+        readLastCommit(view -> {
+            isEnabled = !isEmpty(view, ShardTable.CHECKSUMS);
+            isComplete =
+                    isEnabled
+                            && ShardTable.CHECKSUMMED.stream()
+                                    .noneMatch(table ->
+                                            ChecksumBlock.read(view, table, null).isPending());
+        });
+    }
+
+    private static boolean isEmpty(SortedTables.View view, ShardTable table) {
+        try (SortedTables.Cursor cursor = view.cursor(table)) {
+            return !cursor.seek(new byte[1]);
+        }
+    }
+
+    private void readLastCommit(Consumer<SortedTables.View> reader) {
+        SortedTables.View view = store.view(SortedTables.Reader.COMMIT);
+        view.open();
+        try {
+            reader.accept(view);
+        } finally {
+            view.close();
+        }
+    }
+
+    /** Whether the shard has begun to keep checksums. */
+    boolean isEnabled() {
+        return isEnabled;
+    }
+
+    /** Whether all rows have checksums. */
+    boolean isComplete() {
+        return isComplete;
+    }
+
+    /** A view that was opened before the checksums were enabled has none. */
+    boolean appliesTo(SortedTables.View openView) {
+        return isEnabled && !isEmpty(openView, ShardTable.CHECKSUMS);
+    }
+
+    /** Reads a row, or proves that there is none. */
+    static @Nullable ByteBuffer get(SortedTables.View view, ShardTable table, byte[] key) {
+        ChecksumBlock block = ChecksumBlock.read(view, table, key);
+        ByteBuffer value = view.get(table, key);
+        if (block.isPending()) {
+            return value;
+        }
+        int index = block.indexOf(key);
+        if ((index < 0) != (value == null)) {
+            throw CorruptShardException.wrongKeys(table);
+        }
+        return value == null ? null : block.verify(index, key, value);
+    }
+
+    /** Begins to keep checksums. Existing rows get theirs from {@link #addToPendingRows}. */
+    synchronized void enable(long salt) throws IOException {
+        if (isEnabled) {
+            return;
+        }
+        List<ChecksumBlock> blocks = new ArrayList<>();
+        readLastCommit(view ->
+                ShardTable.CHECKSUMMED.forEach(table ->
+                        blocks.add(
+                                new ChecksumBlock(
+                                        table,
+                                        salt,
+                                        new byte[0],
+                                        null,
+                                        !isEmpty(view, table),
+                                        ByteBuffer.allocate(0)))));
+        commitBlocks(transaction ->
+                blocks.forEach(block ->
+                        transaction.putOrRemove(
+                                ShardTable.CHECKSUMS, block.rowKey(), block.encode())));
+    }
+
+    /** Returns the key from which the table's rows have no checksums, or null if all have one. */
+    synchronized byte @Nullable [] firstPendingKey(ShardTable table) {
+        List<ChecksumBlock> last = new ArrayList<>();
+        readLastCommit(view -> last.add(ChecksumBlock.read(view, table, null)));
+        return last.getFirst().isPending() ? KeyRange.successor(last.getFirst().after()) : null;
+    }
+
+    /** Adds the missing checksums of the rows below a key, or of all rows if it is null. */
+    synchronized void addToPendingRows(ShardTable table, byte @Nullable [] end) throws IOException {
+        ChecksumUpdate update = new ChecksumUpdate(table);
+        readLastCommit(view -> {
+            ChecksumBlock block = ChecksumBlock.read(view, table, null);
+            if (!block.isPending()) {
+                return;
+            }
+            try (SortedTables.Cursor rows = view.cursor(table)) {
+                boolean hasRow = rows.seek(KeyRange.successor(block.after()));
+                while (hasRow
+                        && (end == null
+                                || Arrays.compareUnsigned(RowKeys.copyOf(rows.key()), end) < 0)) {
+                    update.put(RowKeys.copyOf(rows.key()), rows.value());
+                    hasRow = rows.next();
+                }
+                update.computeBlocksForPendingRows(block, !hasRow);
+            }
+        });
+        commitBlocks(update::writeTo);
+    }
+
+    private void commitBlocks(Consumer<Transaction> blocks) throws IOException {
+        try {
+            store.commit(blocks);
+        } finally {
+            // A commit that reports a failure may still have taken effect.
+            refresh();
+        }
+    }
+
+    /** Commits changes together with their checksums. */
+    synchronized void commit(Consumer<Transaction> changes) throws IOException {
+        if (!isEnabled) {
+            store.commit(changes);
+            return;
+        }
+        // Blocks are computed only once, because a compaction repeats the changes after the commit.
+        List<ChecksumUpdate> updates = new ArrayList<>();
+        store.commit(transaction -> {
+            if (updates.isEmpty()) {
+                Recorder recorder = new Recorder(transaction, new EnumMap<>(ShardTable.class));
+                changes.accept(recorder);
+                updates.addAll(recorder.updates().values());
+                readLastCommit(view -> updates.forEach(update -> update.computeBlocks(view)));
+            } else {
+                changes.accept(transaction);
+            }
+            updates.forEach(update -> update.writeTo(transaction));
+        });
+        if (!isComplete) {
+            refresh();
+        }
+    }
+
+    /** Passes changes on, and collects their checksums. */
+    private record Recorder(Transaction target, Map<ShardTable, ChecksumUpdate> updates)
+            implements Transaction {
+
+        @Override
+        public void put(ShardTable table, byte[] key, byte[] bytes, int offset, int length) {
+            target.put(table, key, bytes, offset, length);
+            updates.computeIfAbsent(table, ChecksumUpdate::new)
+                    .put(key, ByteBuffer.wrap(bytes, offset, length));
+        }
+
+        @Override
+        public void remove(ShardTable table, byte[] key) {
+            target.remove(table, key);
+            updates.computeIfAbsent(table, ChecksumUpdate::new).remove(key);
+        }
+
+        @Override
+        public void clear(ShardTable table) {
+            target.clear(table);
+            updates.computeIfAbsent(table, ChecksumUpdate::new).clear();
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package coterie.storage.lmdb;
+
+import coterie.storage.log.LogMark;
+import coterie.storage.log.MarkStore;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file with a shard's {@link LogMark}. It is synced in the background, so that no write waits
+ * for it.
+ */
+final class MarkFile implements MarkStore {
+
+    static final String FILE_NAME = "synced";
+
+    private static final Executor DELAYED =
+            CompletableFuture.delayedExecutor(
+                    250,
+                    TimeUnit.MILLISECONDS,
+                    Executors.newCachedThreadPool(
+                            Thread.ofPlatform().daemon().name("log-mark").factory()));
+
+    private final Path directory;
+    private final AtomicBoolean isSyncScheduled = new AtomicBoolean();
+    private final ByteBuffer buffer = ByteBuffer.allocateDirect(LogMark.BYTES);
+    private volatile @Nullable FileChannel channel;
+    private volatile boolean isDirty;
+
+    MarkFile(Path directory) {
+        this.directory = directory;
+    }
+
+    @Override
+    public byte[] read() {
+        try (InputStream in = Files.newInputStream(directory.resolve(FILE_NAME))) {
+            return in.readNBytes(LogMark.BYTES);
+        } catch (IOException _) {
+            return new byte[0];
+        }
+    }
+
+    @Override
+    public void write(byte[] mark) throws IOException {
+        FileChannel file = channel;
+        if (file == null) {
+            file =
+                    FileChannel.open(
+                            directory.resolve(FILE_NAME),
+                            StandardOpenOption.CREATE,
+                            StandardOpenOption.WRITE);
+            channel = file;
+            DurableFile.syncDirectory(directory);
+        }
+        file.write(buffer.clear().put(mark).flip(), 0);
+        isDirty = true;
+        scheduleSync();
+    }
+
+    /** Only one sync runs at a time, so that a hung disk holds only one thread. */
+    private void scheduleSync() {
+        if (isDirty && isSyncScheduled.compareAndSet(false, true)) {
+            DELAYED.execute(() -> {
+                try {
+                    if (isDirty) {
+                        sync();
+                    }
+                } catch (IOException _) {
+                    // The file is closed, or the log's own sync will report the disk.
+                }
+                isSyncScheduled.set(false);
+                scheduleSync();
+            });
+        }
+    }
+
+    @Override
+    public void sync() throws IOException {
+        isDirty = false;
+        Objects.requireNonNull(channel).force(false);
+    }
+
+    @Override
+    public void close() throws IOException {
+        FileChannel file = channel;
+        if (file != null) {
+            file.close();
+        }
+    }
+}
