@@ -124,9 +124,10 @@ class CollectionRepairTest {
         cluster.stop("n2");
         NODES.forEach(cluster::start);
         awaitScrub();
+        // A scrub reads each record twice, and its row in the listing once.
         assertThat(scannedRows() - rowsBeforeStart)
                 .as("only two scrubs")
-                .isLessThan(KEYS * 21L / 10);
+                .isLessThan(KEYS * 65L / 10);
         assertCheap("after a crash and a shutdown", () -> repairOneKey(KEYS / 3));
         assertCheap("under writes", this::repairWithAWriteAlwaysInFlight);
         assertThat(cluster.count(Event.LEAVES_REHASHED)).isZero();
@@ -173,6 +174,9 @@ class CollectionRepairTest {
 
     @Test
     void leafThatDoesNotMatchItsRecordsIsStillRehashed() {
+        cluster.stop("n1");
+        cluster.disk("n1").disableChecksums();
+        cluster.start("n1");
         load(4_000, _ -> true, _ -> true);
         assertThat(cluster.disk("n1").loseRecord(PartitionId.of(0), key(2_000))).isTrue();
         write("n1", 2_000, 1); // now counted twice

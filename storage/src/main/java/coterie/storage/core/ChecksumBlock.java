@@ -37,7 +37,7 @@ record ChecksumBlock(
     static final int ENTRY_BYTES = Long.BYTES + Integer.BYTES;
 
     private static final int HEADER_BYTES = Integer.BYTES + 1 + Long.BYTES + Short.BYTES;
-    private static final long HASH_FACTOR = 0x9E37_79B9_7F4A_7C15L;
+    static final long HASH_FACTOR = 0x9E37_79B9_7F4A_7C15L;
 
     static ChecksumBlock pending(ShardTable table, long salt, byte[] after) {
         return new ChecksumBlock(table, salt, after, null, true, ByteBuffer.allocate(0));
@@ -126,6 +126,10 @@ record ChecksumBlock(
         return entries.limit() / ENTRY_BYTES;
     }
 
+    int checksumAt(int index) {
+        return entries.getInt(index * ENTRY_BYTES + Long.BYTES);
+    }
+
     long hash(byte[] key) {
         return KeyedHash.of(key, salt, HASH_FACTOR);
     }
@@ -175,7 +179,7 @@ record ChecksumBlock(
      * bytes that the table's decoder rejects.
      */
     ByteBuffer verify(int index, byte[] key, ByteBuffer value) {
-        if (entries.getInt(index * ENTRY_BYTES + Long.BYTES) == checksum(table, key, value)) {
+        if (checksumAt(index) == checksum(table, key, value)) {
             return value;
         }
         if (table == ShardTable.TREES || table == ShardTable.HINT_ORDER) {

@@ -88,6 +88,13 @@ final class ChecksumUpdate {
         }
     }
 
+    void addTo(ChecksumCache cache) {
+        if (ChecksumCache.covers(table)) {
+            changes.forEach(change ->
+                    cache.onWritten(ChecksumCache.hash(table, change.key()), change.checksum()));
+        }
+    }
+
     void writeTo(SortedTables.Transaction transaction) {
         blockRows.forEach(row ->
                 transaction.putOrRemove(

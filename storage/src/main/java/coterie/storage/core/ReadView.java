@@ -82,7 +82,7 @@ final class ReadView implements AutoCloseable, Rows {
 
     @Override
     public @Nullable ByteBuffer get(ShardTable table, byte[] key) {
-        return hasChecksums ? RowChecksums.get(view, table, key) : view.get(table, key);
+        return hasChecksums ? tables.checksums().get(view, table, key) : view.get(table, key);
     }
 
     @Override

@@ -24,11 +24,13 @@ import org.jspecify.annotations.Nullable;
 final class RowChecksums {
 
     private final SortedTables store;
+    private volatile ChecksumCache cache;
     private volatile boolean isEnabled;
     private volatile boolean isComplete;
 
     RowChecksums(SortedTables store) {
         this.store = store;
+        this.cache = new ChecksumCache(store.endBytes());
         refresh();
     }
 
@@ -75,15 +77,24 @@ final class RowChecksums {
     }
 
     /** Reads a row, or proves that there is none. */
-    static @Nullable ByteBuffer get(SortedTables.View view, ShardTable table, byte[] key) {
-        ChecksumBlock block = ChecksumBlock.read(view, table, key);
+    @Nullable ByteBuffer get(SortedTables.View view, ShardTable table, byte[] key) {
         ByteBuffer value = view.get(table, key);
+        long hash = ChecksumCache.hash(table, key);
+        if (value != null
+                && ChecksumCache.covers(table)
+                && cache.contains(hash, ChecksumBlock.checksum(table, key, value))) {
+            return value;
+        }
+        ChecksumBlock block = ChecksumBlock.read(view, table, key);
         if (block.isPending()) {
             return value;
         }
         int index = block.indexOf(key);
         if ((index < 0) != (value == null)) {
             throw CorruptShardException.wrongKeys(table);
+        }
+        if (value != null && ChecksumCache.covers(table)) {
+            cache.onVerified(hash, block.checksumAt(index));
         }
         return value == null ? null : block.verify(index, key, value);
     }
@@ -161,6 +172,8 @@ final class RowChecksums {
                 Recorder recorder = new Recorder(transaction, new EnumMap<>(ShardTable.class));
                 changes.accept(recorder);
                 updates.addAll(recorder.updates().values());
+                cache = cache.grownFor(store.endBytes());
+                updates.forEach(update -> update.addTo(cache));
                 readLastCommit(view -> updates.forEach(update -> update.computeBlocks(view)));
             } else {
                 changes.accept(transaction);

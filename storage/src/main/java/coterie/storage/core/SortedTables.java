@@ -37,7 +37,8 @@ public interface SortedTables extends AutoCloseable {
         void close();
 
         /**
-         * Returns the key's value, or null. The buffer is valid until the next call on this view.
+         * Returns the key's value, or null. The buffer is valid until the next {@code get} on this
+         * view.
          */
         @Nullable ByteBuffer get(ShardTable table, byte[] key);
 

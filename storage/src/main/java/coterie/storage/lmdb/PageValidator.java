@@ -3,8 +3,10 @@ package coterie.storage.lmdb;
 import coterie.storage.core.CorruptShardException;
 import coterie.storage.table.ShardTable;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -31,6 +33,7 @@ final class PageValidator {
     private static final int TREE_BYTES = 48;
     private static final int INTEGER_KEYS = 8;
     private static final int MAX_DEPTH = 32;
+    private static final int READ_BYTES = 64 << 10;
     private static final byte[] START = {};
 
     /** The description of a B+ tree. An empty one has the depth 0. */
@@ -172,6 +175,11 @@ final class PageValidator {
                     count * pageBytes >= LmdbPage.HEADER_BYTES + page.valueBytes(node)
                             && first + count - 1 <= lastPage,
                     "has a value of a wrong length");
+            // Finds unreadable sectors.
+            long end = first * pageBytes + LmdbPage.HEADER_BYTES + page.valueBytes(node);
+            for (long offset = first * pageBytes; offset < end; offset += READ_BYTES) {
+                var _ = read(offset, (int) Math.min(READ_BYTES, end - offset));
+            }
         }
     }
 
@@ -277,6 +285,8 @@ final class PageValidator {
             while (bytes.hasRemaining()) {
                 require(file.read(bytes, offset + bytes.position()) >= 0, "it is truncated");
             }
+        } catch (ClosedChannelException e) {
+            throw new UncheckedIOException(e); // an interrupt says nothing about the disk
         } catch (IOException e) {
             throw new CorruptShardException(
                     "it cannot be read at byte " + offset + ": " + e.getMessage(), e);

@@ -140,6 +140,7 @@ public final class SimulatedDisk {
      */
     public void keepActorOfCorruptRecords() {
         keepsActorOfCorruptRecords = true;
+        isDamaged = true;
         disableChecksums();
     }
 

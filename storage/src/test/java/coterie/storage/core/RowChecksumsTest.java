@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
+import coterie.storage.codec.RegisterRowCodec;
 import coterie.storage.table.Row;
 import coterie.storage.table.ShardTable;
 import coterie.storage.testkit.SimulatedDisk;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** Compares verified reads with a sorted map, before and after damage. */
 class RowChecksumsTest {
 
-    private static final ShardTable TABLE = ShardTable.FOLDS;
+    private static final ShardTable TABLE = ShardTable.REGISTERS;
     private static final int KEYS = 600;
 
     private final NavigableMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
@@ -57,7 +58,9 @@ class RowChecksumsTest {
                     for (int i = random.nextInt(1 << random.nextInt(11)); i >= 0; i--) {
                         byte[] key = key(random.nextInt(from, to));
                         byte[] value =
-                                random.nextInt(3) < removalsInThree ? null : key(random.nextInt());
+                                random.nextInt(3) < removalsInThree
+                                        ? null
+                                        : RegisterRowCodec.encode(key(random.nextInt()));
                         transaction.putOrRemove(TABLE, key, value);
                         model.compute(key, (_, _) -> value);
                     }
@@ -156,7 +159,11 @@ class RowChecksumsTest {
                     switch (random.nextInt(4)) {
                         case 0 -> disk.loseRow(TABLE, key);
                         case 1 -> disk.flipKey(TABLE, key);
-                        case 2 -> disk.table(TABLE).put(key(random.nextInt(KEYS)), new byte[1]);
+                        case 2 ->
+                                disk.table(TABLE)
+                                        .put(
+                                                key(random.nextInt(KEYS)),
+                                                RegisterRowCodec.encode(new byte[1]));
                         default ->
                                 disk.loseRow(
                                         ShardTable.CHECKSUMS,
@@ -171,6 +178,37 @@ class RowChecksumsTest {
                         return;
                     }
                     int _ = countRejectedReads();
+                });
+    }
+
+    @Test
+    void cacheAcceptsNoRowThatWasReplacedOrRemoved() {
+        Property.forAll(
+                20,
+                Gen.longs(),
+                seed -> {
+                    SplittableRandom random = new SplittableRandom(seed);
+                    createShard(random);
+                    tables.checksums().addToPendingRows(TABLE, null);
+                    changeRows(random);
+                    assertThat(countRejectedReads()).isZero();
+                    SimulatedDisk older = disk.copy();
+                    List<byte[]> keys = List.copyOf(model.keySet());
+                    keys.forEach(key ->
+                            model.compute(
+                                    key,
+                                    (_, _) ->
+                                            random.nextBoolean()
+                                                    ? null
+                                                    : RegisterRowCodec.encode(new byte[0])));
+                    tables.checksums()
+                            .commit(transaction ->
+                                    keys.forEach(key ->
+                                            transaction.putOrRemove(TABLE, key, model.get(key))));
+
+                    disk.revertTable(TABLE, older);
+
+                    assertThat(countRejectedReads()).isGreaterThanOrEqualTo(keys.size());
                 });
     }
 

@@ -1,0 +1,65 @@
+package coterie.storage.core;
+
+import coterie.storage.table.ShardTable;
+import java.util.concurrent.atomic.AtomicLongArray;
+
+/**
+ * The checksums of recently used records and registers, which spare most reads a second B+ tree
+ * search. Each key has one possible slot, which holds half of its hash and its row's checksum.
+ * Thread-safe.
+ */
+final class ChecksumCache {
+
+    /** 8 MiB. */
+    private static final int MAX_SLOTS = 1 << 20;
+
+    private static final int SHARD_BYTES_PER_SLOT = 64;
+
+    private final AtomicLongArray slots;
+
+    ChecksumCache(long shardBytes) {
+        slots = new AtomicLongArray(slotsFor(shardBytes));
+    }
+
+    private static int slotsFor(long shardBytes) {
+        return Integer.highestOneBit(Math.clamp(shardBytes / SHARD_BYTES_PER_SLOT, 1, MAX_SLOTS));
+    }
+
+    /** Returns this cache, or a larger and empty one if the shard has outgrown it. */
+    ChecksumCache grownFor(long shardBytes) {
+        return slotsFor(shardBytes) > slots.length() ? new ChecksumCache(shardBytes) : this;
+    }
+
+    /** These tables are read most, and never cleared. */
+    static boolean covers(ShardTable table) {
+        return table == ShardTable.RECORDS || table == ShardTable.REGISTERS;
+    }
+
+    static long hash(ShardTable table, byte[] key) {
+        return KeyedHash.of(key, table.number(), ChecksumBlock.HASH_FACTOR);
+    }
+
+    boolean contains(long hash, int checksum) {
+        return slots.get(indexOf(hash)) == entry(hash, checksum);
+    }
+
+    void onWritten(long hash, int checksum) {
+        slots.setRelease(indexOf(hash), entry(hash, checksum));
+    }
+
+    /** Keeps an entry of the same key, because the reader's snapshot may be older than it. */
+    void onVerified(long hash, int checksum) {
+        long current = slots.get(indexOf(hash));
+        if (entry(current, 0) != entry(hash, 0)) {
+            slots.compareAndSet(indexOf(hash), current, entry(hash, checksum));
+        }
+    }
+
+    private int indexOf(long hash) {
+        return (int) hash & (slots.length() - 1);
+    }
+
+    private static long entry(long hash, int checksum) {
+        return hash >>> Integer.SIZE << Integer.SIZE | Integer.toUnsignedLong(checksum);
+    }
+}
