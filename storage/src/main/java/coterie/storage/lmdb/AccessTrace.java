@@ -15,8 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records where each user of LMDB is, in a memory-mapped file that outlives the process. A start
  * cannot tell a native crash from {@code kill -9}, and must not read a whole shard after each. It
- * validates the pages at these positions instead, one of which has caused the crash if there was
- * one.
+ * validates the pages at these positions instead, where such a crash usually has its cause.
  */
 final class AccessTrace implements AutoCloseable {
 
@@ -34,7 +33,7 @@ final class AccessTrace implements AutoCloseable {
     private static final List<ShardTable> TABLES = List.of(ShardTable.values());
 
     /** After this many unfinished starts in a row, the next one checks everything. */
-    private static final int MAX_FAILED_STARTS = 2;
+    static final int MAX_FAILED_STARTS = 3;
 
     private final Arena arena = Arena.ofShared();
     private final ByteBuffer bytes;
@@ -72,11 +71,11 @@ final class AccessTrace implements AutoCloseable {
         }
     }
 
-    /** Counts a start, and returns whether it must check the whole shard. */
-    boolean beginStart() {
+    /** Counts a start, and returns the number of unfinished ones before it. */
+int beginStart() {
         int failedStarts = Byte.toUnsignedInt(bytes.get(0));
         bytes.put(0, (byte) Math.min(failedStarts + 1, MAX_FAILED_STARTS));
-        return failedStarts >= MAX_FAILED_STARTS;
+        return failedStarts;
     }
 
     void onStarted() {

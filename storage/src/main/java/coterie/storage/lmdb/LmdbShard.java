@@ -52,7 +52,7 @@ record LmdbShard(
         String name = directory.getFileName().toString();
         Compaction.deleteLeftovers(directory);
         AccessTrace trace = new AccessTrace(Files.createDirectories(directory));
-        boolean isSuspect = trace.beginStart();
+        int failedStarts = trace.beginStart(); boolean isSuspect = failedStarts >= AccessTrace.MAX_FAILED_STARTS;
         LmdbTables tables;
         try {
             StartupCheck.run(directory, trace, isSuspect);
@@ -72,7 +72,7 @@ record LmdbShard(
                 new ShardThreads(name, mailbox, writerPermits, wallMillis, random, prefetcher);
         try {
             DiskSpace diskSpace = new DirectorySpace(directory, settings.reserveBytes());
-            Engine engine =
+            tables.setValidatesWrites(failedStarts > 0); Engine engine =
                     Engine.open(
                             new Engine.Disk(
                                     tables,
@@ -82,7 +82,7 @@ record LmdbShard(
                             threads,
                             partitioner,
                             settings);
-            trace.onStarted();
+            tables.setValidatesWrites(false); trace.onStarted();
             threads.setCorruptionListener(trace::onCorruption);
             threads.start(engine.writer());
             return new LmdbShard(engine, tables, threads, directory, settings, diskSpace);

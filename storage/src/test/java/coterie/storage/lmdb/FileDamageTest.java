@@ -33,21 +33,23 @@ final class FileDamageTest {
         BY_SCRUB,
         BY_READ,
         BY_WRITE,
-        AFTER_NATIVE_CRASH
-    }
+        AFTER_ONE_CRASH, AFTER_TWO_CRASHES }
+
+/** A write can crash the process, and so can its first replay. */
+private static final int MAX_CRASHES = 2;
 
     @TempDir Path directory;
 
     @Test
     @Tag("ci")
-    void noDamageIsReadAsDataOrCrashesTwice() throws Exception {
-        assertThat(runCases(60)).containsKeys(Outcome.AT_START, Outcome.BY_SCRUB);
+    void noDamageIsReadAsDataOrCausesACrashLoop() throws Exception {
+        assertThat(runCases(60)).containsKeys(Outcome.HARMLESS, Outcome.AT_START, Outcome.BY_SCRUB);
     }
 
     @Test
     @Tag("long")
     @Tag("disk-damage")
-    void noneOfManyDamagesIsReadAsDataOrCrashesTwice() throws Exception {
+    void noneOfManyDamagesIsReadAsDataOrCausesACrashLoop() throws Exception {
         Map<Outcome, Integer> outcomes = runCases(Integer.getInteger("damages", 1_000));
 
         Files.writeString(Path.of("target", "disk-damage.txt"), outcomes + "\n");
@@ -78,18 +80,14 @@ final class FileDamageTest {
                 boolean isScrubFirst = random.nextBoolean();
                 String command = shard + " " + isScrubFirst + " " + random.nextBoolean();
                 String reply = ask(child, command);
-                if (reply == null) {
-                    child.close();
-                    // A replay of the log precedes any scrub.
-                    assertThat(isScrubFirst && !isKilled)
-                            .as("%s, crashed despite a scrub", damage)
-                            .isFalse();
-                    child = startChild();
-                    assertThat(ask(child, command))
-                            .as("%s, after a crash", damage)
-                            .isEqualTo(Outcome.AT_START.name());
-                    reply = Outcome.AFTER_NATIVE_CRASH.name();
-                }
+                int crashes = 0;
+for (; reply == null && crashes < MAX_CRASHES; crashes++) {
+// A replay of the log precedes any scrub.
+assertThat(isScrubFirst && !isKilled).as("%s, crashed despite a scrub", damage).isFalse();
+child.close(); child = startChild(); reply = ask(child, command); }
+if (crashes > 0) {
+assertThat(reply).as("%s, after a crash", damage).isEqualTo(Outcome.AT_START.name());
+reply = (crashes == 1 ? Outcome.AFTER_ONE_CRASH : Outcome.AFTER_TWO_CRASHES).name(); }
                 assertThat(reply).as(damage).matches("[A-Z_]+");
                 outcomes.merge(Outcome.valueOf(reply), 1, Integer::sum);
             }
@@ -153,6 +151,8 @@ final class FileDamageTest {
                             SampleDirectory.copy(root.resolve("stopped"), root.resolve("intact")));
             List<Map<String, Object>> expected =
                     List.of(intact.readAll(0, true), intact.readAll(1, true));
+            expected.forEach(
+                    results -> assertThat(results).doesNotContainValue(SampleDirectory.CORRUPT));
             intact.kill();
             BufferedReader input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
             for (String line = input.readLine(); line != null; line = input.readLine()) {

@@ -107,7 +107,10 @@ final class SampleDirectory {
             Update update =
                     LmdbTestStore.replace(
                             new Content("a/b", value)
-                                    .expiringAt(number % 9 == 0 ? 1L << 60 : Value.NEVER));
+                                    .expiringAt(
+                                            number % 9 == 0
+                                                    ? Value.MAX_EXPIRY_MILLIS
+                                                    : Value.NEVER));
             switch (random.nextInt(8)) {
                 case 0 -> engine.update(new Slot.Hint(PEER, key), update, _ -> {});
                 case 1, 2 ->
