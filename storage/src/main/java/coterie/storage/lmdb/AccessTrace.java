@@ -72,7 +72,7 @@ final class AccessTrace implements AutoCloseable {
     }
 
     /** Counts a start, and returns the number of unfinished ones before it. */
-int beginStart() {
+    int beginStart() {
         int failedStarts = Byte.toUnsignedInt(bytes.get(0));
         bytes.put(0, (byte) Math.min(failedStarts + 1, MAX_FAILED_STARTS));
         return failedStarts;

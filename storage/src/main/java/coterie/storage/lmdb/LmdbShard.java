@@ -52,7 +52,8 @@ record LmdbShard(
         String name = directory.getFileName().toString();
         Compaction.deleteLeftovers(directory);
         AccessTrace trace = new AccessTrace(Files.createDirectories(directory));
-        int failedStarts = trace.beginStart(); boolean isSuspect = failedStarts >= AccessTrace.MAX_FAILED_STARTS;
+        int failedStarts = trace.beginStart();
+        boolean isSuspect = failedStarts >= AccessTrace.MAX_FAILED_STARTS;
         LmdbTables tables;
         try {
             StartupCheck.run(directory, trace, isSuspect);
@@ -72,7 +73,8 @@ record LmdbShard(
                 new ShardThreads(name, mailbox, writerPermits, wallMillis, random, prefetcher);
         try {
             DiskSpace diskSpace = new DirectorySpace(directory, settings.reserveBytes());
-            tables.setValidatesWrites(failedStarts > 0); Engine engine =
+            tables.setValidatesWrites(failedStarts > 0);
+            Engine engine =
                     Engine.open(
                             new Engine.Disk(
                                     tables,
@@ -82,7 +84,8 @@ record LmdbShard(
                             threads,
                             partitioner,
                             settings);
-            tables.setValidatesWrites(false); trace.onStarted();
+            tables.setValidatesWrites(false);
+            trace.onStarted();
             threads.setCorruptionListener(trace::onCorruption);
             threads.start(engine.writer());
             return new LmdbShard(engine, tables, threads, directory, settings, diskSpace);

@@ -68,7 +68,8 @@ final class LmdbTables implements SortedTables {
     private volatile long endBytes;
     private @Nullable Observer observer;
     private boolean isClosed;
-    private int activeBackups; private boolean validatesWrites;
+    private int activeBackups;
+    private boolean validatesWrites;
 
     /** Is notified of commits. Its methods are called with the tables' monitor held. */
     interface Observer {
@@ -188,12 +189,14 @@ final class LmdbTables implements SortedTables {
     }
 
     /**
- * Makes each write validate its pages first, which is slow. A write to an invalid page may crash the
- * process only later, at another position, and the replay of the log would repeat it.
- */
-synchronized void setValidatesWrites(boolean validates) { validatesWrites = validates; }
+     * Makes each write validate its pages first, which is slow. A write to an invalid page may
+     * crash the process only later, at another position, and the replay of the log would repeat it.
+     */
+    synchronized void setValidatesWrites(boolean validates) {
+        validatesWrites = validates;
+    }
 
-synchronized boolean isClosed() {
+    synchronized boolean isClosed() {
         return isClosed;
     }
 
@@ -312,8 +315,10 @@ synchronized boolean isClosed() {
     }
 
     private ByteBuffer toKeyBuffer(ShardTable table, byte[] key) {
-        if (validatesWrites) { var _ = new PageValidator(file).check(table, key, 0, 0); }
-writeTrace.record(table, keyBuffer.clear().put(key).flip());
+        if (validatesWrites) {
+            var _ = new PageValidator(file).check(table, key, 0, 0);
+        }
+        writeTrace.record(table, keyBuffer.clear().put(key).flip());
         return keyBuffer;
     }
 

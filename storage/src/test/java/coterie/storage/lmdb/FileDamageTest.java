@@ -33,10 +33,12 @@ final class FileDamageTest {
         BY_SCRUB,
         BY_READ,
         BY_WRITE,
-        AFTER_ONE_CRASH, AFTER_TWO_CRASHES }
+        AFTER_ONE_CRASH,
+        AFTER_TWO_CRASHES
+    }
 
-/** A write can crash the process, and so can its first replay. */
-private static final int MAX_CRASHES = 2;
+    /** A write can crash the process, and so can its first replay. */
+    private static final int MAX_CRASHES = 2;
 
     @TempDir Path directory;
 
@@ -81,13 +83,23 @@ private static final int MAX_CRASHES = 2;
                 String command = shard + " " + isScrubFirst + " " + random.nextBoolean();
                 String reply = ask(child, command);
                 int crashes = 0;
-for (; reply == null && crashes < MAX_CRASHES; crashes++) {
-// A replay of the log precedes any scrub.
-assertThat(isScrubFirst && !isKilled).as("%s, crashed despite a scrub", damage).isFalse();
-child.close(); child = startChild(); reply = ask(child, command); }
-if (crashes > 0) {
-assertThat(reply).as("%s, after a crash", damage).isEqualTo(Outcome.AT_START.name());
-reply = (crashes == 1 ? Outcome.AFTER_ONE_CRASH : Outcome.AFTER_TWO_CRASHES).name(); }
+                for (; reply == null && crashes < MAX_CRASHES; crashes++) {
+                    // A replay of the log precedes any scrub.
+                    assertThat(isScrubFirst && !isKilled)
+                            .as("%s, crashed despite a scrub", damage)
+                            .isFalse();
+                    child.close();
+                    child = startChild();
+                    reply = ask(child, command);
+                }
+                if (crashes > 0) {
+                    assertThat(reply)
+                            .as("%s, after a crash", damage)
+                            .isEqualTo(Outcome.AT_START.name());
+                    reply =
+                            (crashes == 1 ? Outcome.AFTER_ONE_CRASH : Outcome.AFTER_TWO_CRASHES)
+                                    .name();
+                }
                 assertThat(reply).as(damage).matches("[A-Z_]+");
                 outcomes.merge(Outcome.valueOf(reply), 1, Integer::sum);
             }
