@@ -1,11 +1,14 @@
 package coterie.server;
 
 import coterie.config.NodeIdentity;
+import coterie.replication.membership.StoredLogSummary;
+import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +37,10 @@ record AdvertisedAddress(HostPort listen, @Nullable HostPort inClusterOption, Ho
         try {
             AdvertisedAddress previous = read(file);
             AdvertisedAddress current =
-                    resolve(identity, storedLog.initialMembers().get(identity.id()), previous);
+                    resolve(
+                            identity,
+                            storedLog.initialMembers().get(identity.id()),
+                            previous == null ? reconstruct(identity, storedLog) : previous);
             if (!current.equals(previous)) {
                 write(current, file);
             }
@@ -42,8 +48,7 @@ record AdvertisedAddress(HostPort listen, @Nullable HostPort inClusterOption, Ho
                     Objects.requireNonNullElse(identity.advertisePeer(), current.advertised()),
                     Objects.requireNonNullElse(identity.advertiseHttp(), identity.http()));
         } catch (IOException e) {
-            throw new StartException(
-                    "cannot use coterie.address in the data directory: " + e.getMessage(), e);
+            throw StartException.unreadable(file, "move the file away", e);
         }
     }
 
@@ -100,6 +105,19 @@ record AdvertisedAddress(HostPort listen, @Nullable HostPort inClusterOption, Ho
     @Override
     public String toString() {
         return listen + "\n" + advertised + "\n" + (inClusterOption == null ? "" : inClusterOption);
+    }
+
+    /** Without this, an initial member that has moved and lost the file would move back. */
+    private static @Nullable AdvertisedAddress reconstruct(
+            NodeIdentity identity, MetadataLogFile.Content storedLog) {
+        HostPort initial = storedLog.initialMembers().get(identity.id());
+        ClusterMetadata metadata =
+                StoredLogSummary.of(identity.id(), storedLog.state(), new SecureRandom()).state();
+        MemberAddress registered =
+                metadata == null ? null : metadata.addresses().get(identity.id());
+        return initial == null || registered == null
+                ? null
+                : new AdvertisedAddress(identity.peer(), initial, registered.peer());
     }
 
     private static @Nullable AdvertisedAddress read(DurableFile file) throws IOException {

@@ -22,6 +22,8 @@ import coterie.ring.Partitioner;
 import coterie.ring.Ring;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.lmdb.LockedDirectory;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -82,7 +84,10 @@ record Bootstrap(
         if (join != null) {
             return joinCluster(identity, join, directory, authenticator);
         }
-        if (isBootstrapping) {
+        Path file = directory.metadataLogFile().path();
+        boolean isCorrupt = clusterId != null && Files.exists(file);
+        // A single member has no peer from which to fetch its bucket properties and access tokens.
+        if (isBootstrapping && !(isCorrupt && identity.initialMembers().size() == 1)) {
             return createCluster(identity, settings, directory);
         }
         throw new StartException(
@@ -93,8 +98,13 @@ record Bootstrap(
                                 + " join a running one"
                         : "data directory "
                                 + identity.dataDirectory()
-                                + " has lost its cluster metadata: give --join with the address of"
-                                + " another member to fetch it");
+                                + " has lost its cluster metadata: "
+                                + file
+                                + (isCorrupt ? " is corrupt" : " is missing")
+                                + ". To fetch it, give --join with the address of another member."
+                                + " If there is none, this was the only copy: restore a backup,"
+                                + " or start with --cluster and without the file, which loses"
+                                + " bucket properties and access tokens");
     }
 
     /**

@@ -61,8 +61,7 @@ final class MetadataLogFile implements StateStore {
             return switch (file.read()) {
                 case DurableFile.Intact intact -> decode(intact.bytes());
                 case DurableFile.Corrupt _ -> {
-                    LOG.warn(
-                            "this node's cluster metadata is corrupt; it will be fetched from the other members");
+                    LOG.warn("{}, this node's cluster metadata, is corrupt", file.path());
                     yield null;
                 }
                 case DurableFile.Absent _ -> null;
@@ -73,18 +72,20 @@ final class MetadataLogFile implements StateStore {
                             + e.getMessage(),
                     e);
         } catch (IOException e) {
-            throw unusable(e);
+            throw StartException.unreadable(
+                    file, "move the file away and give --join with another member's address", e);
         }
     }
 
     /**
-     * Overwrites the file.
+     * Overwrites the file, but keeps a copy of a corrupt one.
      *
      * @param initialContent a state with a new incarnation (voter identity) that has not voted yet
      * @throws StartException if the file cannot be written
      */
     static void initialize(DurableFile file, Content initialContent) throws StartException {
         try {
+            file.keepIfCorrupt();
             file.write(encode(initialContent));
         } catch (IOException e) {
             throw unusable(e);

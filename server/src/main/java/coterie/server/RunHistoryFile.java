@@ -47,8 +47,7 @@ final class RunHistoryFile {
         } catch (MalformedException e) {
             return warnAndIgnore(String.valueOf(e.getMessage()));
         } catch (IOException e) {
-            throw new StartException(
-                    "cannot read coterie.lives in the data directory: " + e.getMessage(), e);
+            throw StartException.unreadable(file, "move the file away", e);
         }
     }
 

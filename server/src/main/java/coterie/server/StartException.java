@@ -1,5 +1,9 @@
 package coterie.server;
 
+import coterie.config.FileProblem;
+import coterie.storage.lmdb.DurableFile;
+import java.io.IOException;
+
 /** Thrown when a node cannot start. The message explains the cause to the operator. */
 public final class StartException extends Exception {
 
@@ -11,5 +15,12 @@ public final class StartException extends Exception {
 
     StartException(String message, Throwable cause) {
         super(message, cause);
+    }
+
+    static StartException unreadable(DurableFile file, String remedy, IOException cause) {
+        return new StartException(
+                "cannot read %s: %s. Check its permissions and the disk. If it is corrupt, %s"
+                        .formatted(file.path(), FileProblem.reason(cause), remedy),
+                cause);
     }
 }

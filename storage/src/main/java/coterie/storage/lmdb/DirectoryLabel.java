@@ -34,6 +34,11 @@ record DirectoryLabel(
 
     static final String FILE_NAME = "coterie.folder";
 
+    /** Ends the message about a label that is corrupt or missing. */
+    static final String REMEDY =
+            "; restore the file from a backup of this directory, or move the directory away and"
+                    + " start the node with --join, so that the other members refill it";
+
     /** The newest format that this build reads. */
     static final int LATEST_FORMAT = 6;
 
@@ -117,13 +122,7 @@ record DirectoryLabel(
 
     private static DirectoryRejectedException corruptionError(
             Path directory, String problem, @Nullable Throwable cause) {
-        String message =
-                "is corrupt: its file "
-                        + FILE_NAME
-                        + " "
-                        + problem
-                        + "; restore the file from a backup of this directory, or start the node"
-                        + " with an empty directory and let the cluster repair it";
+        String message = "is corrupt: its file " + FILE_NAME + " " + problem + REMEDY;
         return cause == null
                 ? new DirectoryRejectedException(Reason.CORRUPT, directory, message)
                 : new DirectoryRejectedException(Reason.CORRUPT, directory, message, cause);

@@ -67,6 +67,21 @@ public final class DurableFile {
     /** The file exists but is corrupt. */
     public record Corrupt() implements Content {}
 
+    public Path path() {
+        return dir.resolve(name);
+    }
+
+    /** Copies the file to an unused name if it is corrupt, so that a write destroys nothing. */
+    public void keepIfCorrupt() throws IOException {
+        if (read() instanceof Corrupt) {
+            int copy = 1;
+            while (Files.exists(dir.resolve(name + ".corrupt-" + copy))) {
+                copy++;
+            }
+            replace(dir, name + ".corrupt-" + copy, ByteBuffer.wrap(Files.readAllBytes(path())));
+        }
+    }
+
     public Content read() throws IOException {
         Content content = readWithStamp();
         return content instanceof Intact(byte[] bytes) && hasStamp(bytes)

@@ -134,7 +134,8 @@ public final class LockedDirectory implements AutoCloseable {
                     path,
                     "is corrupt: it has shards, but its file "
                             + DirectoryLabel.FILE_NAME
-                            + " is missing");
+                            + " is missing"
+                            + DirectoryLabel.REMEDY);
         }
         return null;
     }

@@ -1,0 +1,54 @@
+package coterie.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.config.NodeIdentity;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
+import coterie.replication.membership.BootstrapSnapshot;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.HostPort;
+import coterie.replication.membership.metadata.MemberAddress;
+import coterie.replication.membership.paxos.PaxosLog;
+import coterie.ring.Member;
+import coterie.ring.NodeId;
+import coterie.ring.Ring;
+import coterie.storage.lmdb.DurableFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AdvertisedAddressTest {
+
+    @TempDir private Path directory;
+
+    @Test
+    void anInitialMemberThatHasMovedKeepsItsAddressIfTheFileIsCorrupt() throws Exception {
+        NodeId id = new NodeId("n1");
+        HostPort moved = HostPort.parse("127.0.0.1:9102");
+        NodeIdentity identity =
+                NodeIdentity.from(
+                        new SettingSources()
+                                .flag(Setting.ID, "n1")
+                                .flag(Setting.DATA, directory.toString())
+                                .flag(Setting.PEER, moved.toString()));
+        ClusterMetadata metadata =
+                ClusterMetadata.initial(
+                        Ring.initial(List.of(Member.of(id)), 8),
+                        Map.of(id, new MemberAddress(moved, null)));
+        MetadataLogFile.Content log =
+                new MetadataLogFile.Content(
+                        new TreeMap<>(Map.of(id, HostPort.parse("127.0.0.1:9101"))),
+                        PaxosLog.initialState(
+                                BootstrapSnapshot.snapshot(metadata, 3), new SplittableRandom(1)));
+        DurableFile file = new DurableFile(directory, "coterie.address");
+        Files.writeString(file.path(), "garbage");
+
+        assertThat(AdvertisedAddress.of(identity, log, file).peer()).isEqualTo(moved);
+    }
+}
