@@ -51,10 +51,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects writes. Enlarge its disk, or delete values."
       - alert: CoterieShardStopped
-        expr: coterie_storage_stopped_shards > 0
+        expr: coterie_storage_stopped_shards > 0 unless coterie_storage_corrupt_shards > 0
         labels: {severity: page}
         annotations:
           summary: "The disk of {{ $labels.instance }} has failed. Check it, then restart the node."
+      - alert: CoterieShardCorrupt
+        expr: coterie_storage_corrupt_shards > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} cannot refill a corrupt shard yet. 'coterie status' names the cause, and the members that it waits for."
+      - alert: CoterieShardSetAside
+        expr: coterie_storage_set_aside_shards > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has replaced a corrupt shard. Check its disk, and delete its corrupt-shard-* directories once the cluster is safe."
+      - alert: CoterieRowsUnrepaired
+        expr: coterie_storage_unrepaired_rows > 0
+        for: 15m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} cannot repair corrupt rows. Check that the other replicas are reachable."
       - alert: CoterieRecordsDamaged
         expr: increase(coterie_storage_damaged_records_total[1h]) > 0
         labels: {severity: ticket}

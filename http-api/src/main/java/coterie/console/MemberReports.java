@@ -146,6 +146,15 @@ public final class MemberReports {
      */
     public <T> void gather(
             Topic<T> topic, Consumer<Supplier<SortedMap<NodeId, MemberResponse<T>>>> listener) {
+        gather(reports, cluster, topic, listener);
+    }
+
+    /** Gathers reports for a caller that serves none. */
+    public static <T> void gather(
+            ReportService reports,
+            ClusterView cluster,
+            Topic<T> topic,
+            Consumer<Supplier<SortedMap<NodeId, MemberResponse<T>>>> listener) {
         Set<NodeId> members = new HashSet<>(Set.of(cluster.self()));
         cluster.metadata()
                 .membership()

@@ -2,6 +2,7 @@ package coterie.console;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 import coterie.console.MemberReports.MemberResponse;
+import coterie.http.document.CorruptionDocument;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongStatus;
@@ -247,6 +248,7 @@ public record SafetyAssessment(
                         .count();
         SafetyReport report = response.report();
         if (report != null) {
+            checkCorruption(name, report, reasons);
             checkReport(name, report, reasons);
             checkClock(
                     name, report.clock(), text -> reasons.add(new Reason(Verdict.DEGRADED, text)));
@@ -292,7 +294,7 @@ public record SafetyAssessment(
                             + String.join(", ", report.awaitedMembers())
                             + " to confirm that it is current. Start those members, or see 'coterie trust --help'.");
         }
-        if (!report.stoppedPartitions().isEmpty()) {
+        if (!report.stoppedPartitions().isEmpty() && report.corruption().shards().isEmpty()) {
             reportDegraded.accept(
                     " has a shard whose disk has failed. Check the disk, then restart it.");
         }
@@ -334,6 +336,41 @@ public record SafetyAssessment(
                     " could not repair "
                             + pluralize(strong.unrepairedKeys(), "strong key")
                             + ". Check that all members can reach each other.");
+        }
+    }
+
+    private static void checkCorruption(String name, SafetyReport report, List<Reason> reasons) {
+        CorruptionDocument corruption = report.corruption();
+        String remedy =
+                corruption.waitsFor().isEmpty()
+                        ? "See its log."
+                        : "To refill it, the node waits for %s. Start or remove those members."
+                                .formatted(String.join(", ", corruption.waitsFor()));
+        for (CorruptionDocument.Shard shard : corruption.shards()) {
+            reasons.add(
+                    new Reason(
+                            Verdict.DEGRADED,
+                            "%s has a corrupt %s: %s. %s"
+                                    .formatted(name, shard.file(), shard.problem(), remedy)));
+        }
+        if (report.unrepairedRows() > 0) {
+            reasons.add(
+                    new Reason(
+                            Verdict.DEGRADED,
+                            "%s has %s. Keep the other replicas running until the repair finishes."
+                                    .formatted(
+                                            name,
+                                            pluralize(report.unrepairedRows(), "corrupt row"))));
+        }
+        if (!corruption.setAside().isEmpty()) {
+            reasons.add(
+                    new Reason(
+                            Verdict.SAFE,
+                            name
+                                    + " has set corrupt files aside in "
+                                    + String.join(", ", corruption.setAside())
+                                    + ". Check its log and disk, and delete them once the"
+                                    + " cluster is safe."));
         }
     }
 

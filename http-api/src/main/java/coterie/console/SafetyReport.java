@@ -1,5 +1,6 @@
 package coterie.console;
 
+import coterie.http.document.CorruptionDocument;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.membership.ClockStatus;
@@ -32,7 +33,9 @@ public record SafetyReport(
         StrongStatus strong,
         List<String> awaitedMembers,
         ClockStatus clock,
-        List<RegionStatus> regions) {
+        List<RegionStatus> regions,
+        CorruptionDocument corruption,
+        long unrepairedRows) {
 
     public static final MemberReports.Topic<SafetyReport> TOPIC =
             new MemberReports.Topic<>(
@@ -44,5 +47,9 @@ public record SafetyReport(
                             "clock",
                             ClockStatus.HEALTHY,
                             "regions",
-                            List.of()));
+                            List.of(),
+                            "corruption",
+                            CorruptionDocument.NONE,
+                            "unrepairedRows",
+                            0));
 }

@@ -271,6 +271,10 @@ final class RouteTable {
                 "/v1/node/compaction",
                 onGetOrHead(STATUS, withoutQueryParameters(node::compaction)),
                 on(POST, ADMIN, whenReady(withoutQueryParameters(node::startCompaction))));
+        routes.at(
+                "/v1/node/scrub",
+                onGetOrHead(STATUS, withoutQueryParameters(repair::scrub)),
+                on(POST, ADMIN, whenReady(withoutQueryParameters(repair::startScrub))));
         routes.at("/metrics", onGetOrHead(STATUS, withoutQueryParameters(node::metrics)));
         routes.at("/health/live", onGetOrHead(OTHER, withoutQueryParameters(node::live)));
         routes.at("/health/ready", onGetOrHead(OTHER, withoutQueryParameters(node::ready)));

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.console.MemberReports.MemberResponse;
 import coterie.console.SafetyAssessment.Verdict;
+import coterie.http.document.CorruptionDocument;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongStatus;
@@ -45,7 +47,9 @@ class SafetyAssessmentTest {
                 strong,
                 List.of(),
                 ClockStatus.HEALTHY,
-                List.of());
+                List.of(),
+                CorruptionDocument.NONE,
+                0);
     }
 
     private void setReport(String member, SafetyReport report) {
@@ -182,7 +186,9 @@ class SafetyAssessmentTest {
                         StrongStatus.NONE,
                         List.of("n2"),
                         ClockStatus.HEALTHY,
-                        List.of());
+                        List.of(),
+                        CorruptionDocument.NONE,
+                        0);
         NodeId self = new NodeId("n1");
 
         SafetyAssessment safety =
@@ -237,7 +243,9 @@ class SafetyAssessmentTest {
                                     StrongStatus.NONE,
                                     List.of(),
                                     clock,
-                                    List.of()));
+                                    List.of(),
+                                    CorruptionDocument.NONE,
+                                    0));
                     assertVerdict(assess(3, 3), Verdict.DEGRADED, reason);
                 });
     }
@@ -270,5 +278,14 @@ class SafetyAssessmentTest {
         setFailure("n6", ReplicaState.UNREACHABLE);
         assertVerdict(assessTwoRegions(), Verdict.DEGRADED, "The region east is unreachable");
         assertThat(assessTwoRegions().reasons()).as("no advice to replace its members").hasSize(1);
+    }
+
+    @Test
+    void aReportOfVersion04HasNoCorruption() throws Exception {
+        SafetyReport report = report(false, List.of(), Map.of(), StrongStatus.NONE);
+        ObjectNode older = new JsonMapper().valueToTree(report);
+        older.remove(List.of("corruption", "unrepairedRows"));
+
+        assertThat(SafetyReport.TOPIC.read(older.toString())).isEqualTo(report);
     }
 }

@@ -6,6 +6,7 @@ import coterie.http.admin.BackupSource;
 import coterie.http.admin.MemberAddresses;
 import coterie.http.admin.NodeStatus;
 import coterie.http.admin.PreparedBackup;
+import coterie.http.document.CorruptionDocument;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.ClientLimits;
 import coterie.http.edge.HttpEdge;
@@ -269,6 +270,11 @@ public final class ApiServer implements AutoCloseable {
         @Override
         public CompactionStatus compaction() {
             return compaction;
+        }
+
+        @Override
+        public CorruptionDocument corruption() {
+            return CorruptionDocument.NONE;
         }
 
         @Override

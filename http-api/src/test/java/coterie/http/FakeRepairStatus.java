@@ -2,6 +2,7 @@ package coterie.http;
 
 import coterie.http.admin.RepairStatus;
 import coterie.replication.repair.AntiEntropyStatus;
+import coterie.replication.repair.ScrubStatus;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
@@ -17,6 +18,7 @@ public final class FakeRepairStatus implements RepairStatus {
     public static final long NOW_MILLIS = 1_795_255_200_123L;
 
     public volatile List<HintBacklog> hints = List.of();
+    public volatile ScrubStatus scrub = ScrubStatus.NONE;
     volatile AntiEntropyStatus round = new AntiEntropyStatus(6, false, 2, 2, 3, 1);
     public volatile RepairState repairState = new RepairState(List.of(), 0, 0);
     public final SortedSet<PendingRepair> pendingRepairs = new TreeSet<>();
@@ -62,5 +64,16 @@ public final class FakeRepairStatus implements RepairStatus {
     public void collectRepairState(Consumer<RepairState> listener) {
         RepairState snapshot = repairState;
         Thread.ofVirtual().start(() -> listener.accept(snapshot));
+    }
+
+    @Override
+    public ScrubStatus scrub() {
+        return scrub;
+    }
+
+    @Override
+    public void startScrub(Runnable onStarted) {
+        scrub = new ScrubStatus(true, 0, 0, 0, 0, 0, true);
+        Thread.ofVirtual().start(onStarted);
     }
 }

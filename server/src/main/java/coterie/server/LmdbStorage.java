@@ -16,6 +16,7 @@ import coterie.storage.lmdb.DurableFile;
 import coterie.storage.lmdb.LockedDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.SortedSet;
 
 /** A node's {@code Storage}, backed by a data directory of LMDB environments. */
@@ -136,6 +137,11 @@ final class LmdbStorage implements Storage {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    @Override
+    public Path setAside(int shard) throws IOException {
+        return directory.setAside(shard);
     }
 
     @Override

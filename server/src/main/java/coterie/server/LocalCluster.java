@@ -53,7 +53,7 @@ public final class LocalCluster {
     private final Settings settings;
     private final HostContext host;
     private final Map<NodeId, NodeIdentity> identities = new TreeMap<>();
-    private final Map<NodeId, Server> running = new TreeMap<>();
+    private final Map<NodeId, Supervisor> running = new TreeMap<>();
     private volatile LocalNetwork network;
 
     /** Creates a cluster with one region. */
@@ -173,13 +173,15 @@ public final class LocalCluster {
             joinOtherRegions();
             inParallel(
                     List.copyOf(running.values()),
-                    server -> {
-                        server.awaitReady(identities.keySet());
-                        return server;
+                    supervisor -> {
+                        supervisor.awaitReady(identities.keySet());
+                        supervisor.throwIfFailed();
+                        return supervisor;
                     });
             if (regions().size() > 1) {
                 RegionActivation.run(
-                        running.values().stream().map(Server::node).toList(), regions());
+                        running.values().stream().map(node -> node.server().node()).toList(),
+                        regions());
             }
         } catch (StartException | InterruptedException e) {
             killAll();
@@ -189,11 +191,11 @@ public final class LocalCluster {
 
     /** Starts one node at a time, because the cluster accepts only one ring change at once. */
     private void joinOtherRegions() throws StartException, InterruptedException {
-        Map<NodeId, Server> home = Map.copyOf(running);
+        Map<NodeId, Supervisor> home = Map.copyOf(running);
         for (NodeIdentity identity : identities.values()) {
             if (identity.join() != null) {
                 if (!Files.exists(identity.dataDirectory())) {
-                    for (Server member : home.values()) {
+                    for (Supervisor member : home.values()) {
                         member.awaitReady(home.keySet());
                     }
                 }
@@ -202,55 +204,50 @@ public final class LocalCluster {
         }
     }
 
-    private Server start(NodeIdentity identity) throws StartException {
-        Server server =
-                Server.start(
+    private Supervisor start(NodeIdentity identity) throws StartException {
+        Supervisor supervisor =
+                Supervisor.start(
                         identity,
                         settings,
-                        host.with(_ -> stopInBackground(identity.id())),
+                        host.with(notice -> onRemoval(identity.id(), notice)),
                         network.seenFrom(identity.id()));
         synchronized (running) {
-            running.put(identity.id(), server);
+            running.put(identity.id(), supervisor);
         }
-        return server;
+        return supervisor;
     }
 
-    /** Called when a node is no longer a member. */
-    private void stopInBackground(NodeId id) {
-        Thread.ofVirtual()
-                .start(() -> {
-                    Server server;
-                    synchronized (running) {
-                        server = running.remove(id);
-                    }
-                    if (server != null) {
-                        stop(server);
-                    }
-                });
+    /** May run on one of the node's event loops, which cannot wait for the node to stop. */
+    private void onRemoval(NodeId id, RemovalNotice notice) {
+        Supervisor supervisor = remove(id);
+        if (supervisor != null) {
+            Thread.ofVirtual().start(() -> stop(supervisor));
+        }
+        host.onRemoval().accept(notice);
     }
 
-    private static void stop(Server server) {
+    private static void stop(Supervisor supervisor) {
         try {
-            server.stop();
+            supervisor.stop();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     private interface Step<T> {
-        Server run(T item) throws StartException, InterruptedException;
+        Supervisor run(T item) throws StartException, InterruptedException;
     }
 
     private static <T> void inParallel(Iterable<T> items, Step<T> step)
             throws StartException, InterruptedException {
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
-            List<Future<Server>> steps = new ArrayList<>();
+            List<Future<Supervisor>> steps = new ArrayList<>();
             for (T item : items) {
-                Callable<Server> task = () -> step.run(item);
+                Callable<Supervisor> task = () -> step.run(item);
                 steps.add(threads.submit(task));
             }
             StartException failure = null;
-            for (Future<Server> result : steps) {
+            for (Future<Supervisor> result : steps) {
                 try {
                     result.get();
                 } catch (ExecutionException e) {
@@ -290,18 +287,30 @@ public final class LocalCluster {
     /** Returns the node's server, or null if it is not running. */
     public @Nullable Server runningServer(NodeId id) {
         synchronized (running) {
-            return running.get(id);
+            Supervisor supervisor = running.get(id);
+            return supervisor == null ? null : supervisor.server();
         }
     }
 
     /** Terminates a running node as {@code kill -9} would. */
     public void kill(NodeId id) {
-        Server server;
-        synchronized (running) {
-            server = running.remove(id);
+        Supervisor supervisor = remove(id);
+        if (supervisor != null) {
+            supervisor.kill();
         }
-        if (server != null) {
-            server.kill();
+    }
+
+    /** Stops a running node gracefully. */
+    public void stopNode(NodeId id) throws InterruptedException {
+        Supervisor supervisor = remove(id);
+        if (supervisor != null) {
+            supervisor.stop();
+        }
+    }
+
+    private @Nullable Supervisor remove(NodeId id) {
+        synchronized (running) {
+            return running.remove(id);
         }
     }
 
@@ -309,7 +318,9 @@ public final class LocalCluster {
     public void start(NodeId id) throws StartException, InterruptedException {
         NodeIdentity identity = identities.get(id);
         if (identity != null && runningServer(id) == null) {
-            start(identity).awaitReady();
+            Supervisor supervisor = start(identity);
+            supervisor.awaitReady();
+            supervisor.throwIfFailed();
         }
     }
 
@@ -338,24 +349,26 @@ public final class LocalCluster {
 
     private void simulate(LocalNetwork changed) {
         network = changed;
+        Map<NodeId, Supervisor> supervisors;
         synchronized (running) {
-            running.forEach((id, server) -> server.simulate(changed.seenFrom(id)));
+            supervisors = Map.copyOf(running);
         }
+        supervisors.forEach((id, supervisor) -> supervisor.simulate(changed.seenFrom(id)));
     }
 
     /** Stops all nodes gracefully. */
     public void stop() throws InterruptedException {
         try {
-            List<Server> servers;
+            List<Supervisor> supervisors;
             synchronized (running) {
-                servers = List.copyOf(running.values());
+                supervisors = List.copyOf(running.values());
                 running.clear();
             }
             inParallel(
-                    servers,
-                    server -> {
-                        server.stop();
-                        return server;
+                    supervisors,
+                    supervisor -> {
+                        supervisor.stop();
+                        return supervisor;
                     });
         } catch (StartException e) {
             throw new IllegalStateException(e);

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,7 +63,8 @@ final class Readiness {
      * @param runningMembers members that are known to be running
      * @return false if the node turned out not to be a member
      */
-    boolean await(Set<NodeId> runningMembers) throws InterruptedException {
+    boolean await(Set<NodeId> runningMembers, BooleanSupplier isDelayedByCorruption)
+            throws InterruptedException {
         long startedNanos = System.nanoTime();
         while (!gate.isOpen() && !gate.isPermanentlyClosed()) {
             long waitedNanos = System.nanoTime() - startedNanos;
@@ -75,6 +77,8 @@ final class Readiness {
                     removalWatcher.onDuplicateProcess(
                             rejectingPeer.id(), rejectingPeer.rejectionDetail());
                 }
+            } else if (isDelayedByCorruption.getAsBoolean()) {
+                gate.updateClosedReason("the node is starting, and has a corrupt shard");
             } else if (waitedNanos >= progress(peers, runningMembers).timeout().toNanos()) {
                 gate.open();
                 break;

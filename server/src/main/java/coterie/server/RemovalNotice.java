@@ -1,13 +1,13 @@
 package coterie.server;
 
 /**
- * A notice that this node is no longer a member of its cluster and must stop.
+ * A notice that this node can no longer act as a member of its cluster, and must stop.
  *
  * @param message the explanation for the operator
  */
 public record RemovalNotice(Kind kind, String message) {
 
-    /** The reason why the node is no longer a member. */
+    /** The reason why the node must stop. */
     public enum Kind {
         /** The node left, or was replaced while running, and has handed over its data. */
         LEFT_GRACEFULLY,
@@ -21,6 +21,8 @@ public record RemovalNotice(Kind kind, String message) {
         /**
          * Another process runs with this node's id, possibly because the data directory was copied.
          */
-        DUPLICATE_PROCESS
+        DUPLICATE_PROCESS,
+        /** A shard is corrupt, and the node cannot refill it without an operator. */
+        CORRUPT_SHARD
     }
 }

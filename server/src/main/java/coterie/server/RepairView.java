@@ -4,6 +4,7 @@ import coterie.http.admin.RepairStatus;
 import coterie.replication.Node;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.PeerRepairStatus;
+import coterie.replication.repair.ScrubStatus;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.HintBacklog;
@@ -120,5 +121,15 @@ final class RepairView implements RepairStatus {
                                                     onTreeResult.accept(
                                                             view != null && view.trusted())));
         }
+    }
+
+    @Override
+    public ScrubStatus scrub() {
+        return node.repair().scrubStatus();
+    }
+
+    @Override
+    public void startScrub(Runnable onStarted) {
+        node.repair().startScrub(onStarted);
     }
 }

@@ -71,6 +71,7 @@ public final class Server {
     private final JvmGcMetrics gcMetrics;
     private final ReadinessGate gate = new ReadinessGate("the node is starting");
     private final Readiness readiness;
+    private final CorruptionWatcher corruptionWatcher;
     private final boolean isFirstStart;
     private final NodeSecurity security;
     private final PurgeWatermark purgeWatermark;
@@ -134,14 +135,20 @@ public final class Server {
                         bootstrap.isBootstrapping(),
                         gate,
                         host.onRemoval());
+        this.corruptionWatcher =
+                new CorruptionWatcher(node, stores, gate, identity.dataDirectory());
         this.readiness =
                 new Readiness(node, transport, gate, removalWatcher, bootstrap.isBootstrapping());
-        NodeMetrics.registerTransport(transport, registry);
-        NodeMetrics.registerExpiry(node, registry);
         this.gcMetrics = NodeMetrics.registerJvm(registry);
-        security.registerMetrics(registry);
         this.spans = Spans.of(settings.telemetry(), identity.id());
         this.http = createHttpListener(apiDependencies(clusterId, storage, registry));
+        registerMetrics(registry);
+    }
+
+    private void registerMetrics(PrometheusMeterRegistry registry) {
+        NodeMetrics.registerTransport(transport, registry);
+        NodeMetrics.registerExpiry(node, registry);
+        security.registerMetrics(registry);
     }
 
     private DynamoDb createDynamoDb(List<ShardDependencies> shards) {
@@ -343,12 +350,16 @@ public final class Server {
 
     /** Like {@link #awaitReady()}, but never treats the given running members as absent. */
     boolean awaitReady(Set<NodeId> running) throws InterruptedException {
-        return readiness.await(running);
+        return readiness.await(running, corruptionWatcher::delaysReadiness);
     }
 
     /** See {@link PeerTransport#simulate}. */
     void simulate(SimulatedNetwork network) {
         transport.simulate(network);
+    }
+
+    CorruptionWatcher corruptionWatcher() {
+        return corruptionWatcher;
     }
 
     Node node() {
@@ -386,6 +397,11 @@ public final class Server {
      * @return whether the storage was closed cleanly
      */
     public boolean stop() throws InterruptedException {
+        return stop(List.of());
+    }
+
+    /** Like {@link #stop()}, but the given shards are empty at the next start. */
+    boolean stop(List<Integer> shardsToSetAside) throws InterruptedException {
         gate.drain();
         http.drain();
         LifecycleSteps.awaitQuietly(http.shutdown(Duration.ofMillis(500)));
@@ -393,9 +409,11 @@ public final class Server {
         metadataService.abandon();
         runHistory.abandon();
         purgeWatermark.abandon();
-        boolean clean = stores.close(LifecycleSteps.TIMEOUT);
-        stopThreads();
-        return clean;
+        try {
+            return stores.close(LifecycleSteps.TIMEOUT, shardsToSetAside);
+        } finally {
+            stopThreads();
+        }
     }
 
     /**

@@ -1,12 +1,15 @@
 package coterie.server;
 
 import coterie.http.admin.NodeStatus;
+import coterie.http.document.CorruptionDocument;
 import coterie.replication.transport.ShardLoop;
 import coterie.storage.CompactionStatus;
+import coterie.storage.ShardCorruption;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,11 +21,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The open storage engines of a node's shards. Each engine is confined to its shard's event loop.
  */
 final class ShardStores implements NodeStatus {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ShardStores.class);
+    private static final String SET_ASIDE_PREFIX = "corrupt-shard-";
 
     private final List<ShardLoop> loops;
     private final List<StorageEngine> engines = new ArrayList<>();
@@ -30,6 +38,8 @@ final class ShardStores implements NodeStatus {
     private final Path directory;
     private final String version;
     private final long startedNanos = System.nanoTime();
+    private volatile List<String> setAside = List.of();
+    private volatile List<String> awaitedPeers = List.of();
 
     ShardStores(Storage storage, Path directory, List<ShardLoop> loops, String version) {
         this.directory = directory;
@@ -39,6 +49,7 @@ final class ShardStores implements NodeStatus {
         for (ShardLoop loop : loops) {
             engines.add(storage.openShard(loop.index(), loop.mailbox()));
         }
+        refreshSetAside();
     }
 
     List<StorageEngine> engines() {
@@ -77,6 +88,37 @@ final class ShardStores implements NodeStatus {
     }
 
     @Override
+    public CorruptionDocument corruption() {
+        List<CorruptionDocument.Shard> corrupt = new ArrayList<>();
+        for (int shard = 0; shard < engines.size(); shard++) {
+            ShardCorruption found = engines.get(shard).corruption();
+            if (found != null) {
+                corrupt.add(
+                        new CorruptionDocument.Shard(
+                                shard, "shard-" + shard + "/data.mdb", found.problem()));
+            }
+        }
+        return new CorruptionDocument(corrupt, awaitedPeers, setAside);
+    }
+
+    void setAwaitedPeers(List<String> peers) {
+        awaitedPeers = peers;
+    }
+
+    /** Lists the set-aside directories, which an operator may delete at any time. Blocks. */
+    void refreshSetAside() {
+        String[] names = directory.toFile().list((_, name) -> name.startsWith(SET_ASIDE_PREFIX));
+        if (names != null) {
+            setAside = Stream.of(names).sorted().toList();
+        }
+    }
+
+    int setAsideCopies(int shard) {
+        String prefix = SET_ASIDE_PREFIX + shard + "-";
+        return (int) setAside.stream().filter(name -> name.startsWith(prefix)).count();
+    }
+
+    @Override
     public long freeBytes() throws IOException {
         return Files.getFileStore(directory).getUsableSpace();
     }
@@ -107,7 +149,7 @@ final class ShardStores implements NodeStatus {
      * Closes every engine and unlocks the directory. Returns false, and keeps the lock, on a
      * timeout.
      */
-    boolean close(Duration timeout) throws InterruptedException {
+    boolean close(Duration timeout, List<Integer> shardsToSetAside) throws InterruptedException {
         CountDownLatch closed = new CountDownLatch(engines.size());
         for (int i = 0; i < engines.size(); i++) {
             StorageEngine engine = engines.get(i);
@@ -115,7 +157,16 @@ final class ShardStores implements NodeStatus {
         }
         boolean allClosed = closed.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
         if (allClosed) {
-            storage.unlock();
+            try {
+                for (int shard : shardsToSetAside) {
+                    Path kept = storage.setAside(shard);
+                    LOG.warn("the files of the corrupt shard {} are kept in {}", shard, kept);
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            } finally {
+                storage.unlock();
+            }
         }
         return allClosed;
     }

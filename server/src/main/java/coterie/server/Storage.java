@@ -6,6 +6,7 @@ import coterie.storage.lmdb.Compactor;
 import coterie.storage.lmdb.DirectorySnapshot;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.SortedSet;
 
 /** A node's open data directory. */
@@ -45,6 +46,9 @@ interface Storage {
 
     /** Opens a shard. Its engine calls back on the mailbox. */
     StorageEngine openShard(int shard, Mailbox mailbox);
+
+    /** Renames the directory of a closed shard, so that it is empty at the next start. */
+    Path setAside(int shard) throws IOException;
 
     /** Unlocks the directory. All engines must be closed first. */
     void unlock();

@@ -9,7 +9,9 @@ import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.replication.api.BucketProperties;
 import coterie.ring.Ring;
+import coterie.server.HostContext;
 import coterie.server.LocalCluster;
+import coterie.server.RemovalNotice;
 import coterie.server.StartException;
 import coterie.telemetry.Logging;
 import java.io.BufferedReader;
@@ -22,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -107,9 +110,9 @@ public final class DevCommand implements Subcommand {
                             + directory
                             + ", which is deleted on exit");
         }
+        CompletableFuture<String> corruption = new CompletableFuture<>();
         LocalCluster cluster =
-                new LocalCluster(
-                        nodes, regions, httpPort, directory, settings, NodeRuntime.hostContext());
+                new LocalCluster(nodes, regions, httpPort, directory, settings, host(corruption));
         NodeRuntime.ShutdownHook shutdown =
                 new NodeRuntime.ShutdownHook(() -> {
                     cluster.stop();
@@ -123,6 +126,7 @@ public final class DevCommand implements Subcommand {
             shutdown.setStatus(ExitStatus.FAILED);
             throw e;
         }
+        var _ = corruption.thenAccept(message -> fail(message, shutdown));
         cluster.setRegionDelay(roundTrip);
         Logging.flush();
         System.out.println("ready " + String.join(" ", cluster.urls()));
@@ -138,6 +142,21 @@ public final class DevCommand implements Subcommand {
         prompt.start();
         shutdown.await();
         return 0;
+    }
+
+    private static HostContext host(CompletableFuture<String> corruption) throws IOException {
+        return NodeRuntime.hostContext()
+                .with(notice -> {
+                    if (notice.kind() == RemovalNotice.Kind.CORRUPT_SHARD) {
+                        corruption.complete(notice.message());
+                    }
+                });
+    }
+
+    private static void fail(String message, NodeRuntime.ShutdownHook shutdown) {
+        System.err.println("coterie: " + message);
+        shutdown.setStatus(ExitStatus.FAILED);
+        shutdown.request();
     }
 
     private void validateSize() {

@@ -6,8 +6,8 @@ import coterie.config.Configuration;
 import coterie.replication.transport.NameLookup;
 import coterie.server.HostContext;
 import coterie.server.RemovalNotice;
-import coterie.server.Server;
 import coterie.server.StartException;
+import coterie.server.Supervisor;
 import coterie.telemetry.Logging;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -41,23 +41,24 @@ public final class ServeCommand implements Subcommand {
         NameLookup.disableCaching();
         Configuration configuration = node.configuration();
         Logging.apply(configuration.settings().telemetry());
-        AtomicReference<@Nullable Server> running = new AtomicReference<>();
+        AtomicReference<@Nullable Supervisor> running = new AtomicReference<>();
         SoftHeapLimit.followUsage();
         NodeRuntime.ShutdownHook shutdown =
                 new NodeRuntime.ShutdownHook(() -> {
-                    Server server = running.get();
-                    if (server != null) {
-                        server.stop();
+                    Supervisor supervisor = running.get();
+                    if (supervisor != null) {
+                        supervisor.stop();
                     }
                 });
         try {
             HostContext host =
                     NodeRuntime.hostContext().with(notice -> onRemoval(notice, shutdown));
-            Server server = Server.start(configuration.identity(), configuration.settings(), host);
-            running.set(server);
-            if (server.awaitReady()) {
+            Supervisor supervisor =
+                    Supervisor.start(configuration.identity(), configuration.settings(), host);
+            running.set(supervisor);
+            if (supervisor.awaitReady()) {
                 Logging.flush();
-                System.out.println("ready " + server.url());
+                System.out.println("ready " + supervisor.server().url());
                 System.out.flush();
             }
             shutdown.await();
@@ -78,7 +79,7 @@ public final class ServeCommand implements Subcommand {
                 switch (notice.kind()) {
                     case LEFT_GRACEFULLY -> ExitStatus.SUCCESS;
                     case REMOVED -> ExitStatus.REMOVED_FROM_CLUSTER;
-                    case BOOTSTRAPPED_AGAIN, DUPLICATE_PROCESS -> ExitStatus.FAILED;
+                    case BOOTSTRAPPED_AGAIN, DUPLICATE_PROCESS, CORRUPT_SHARD -> ExitStatus.FAILED;
                 });
         var _ =
                 CompletableFuture.runAsync(

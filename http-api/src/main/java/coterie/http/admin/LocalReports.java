@@ -119,6 +119,8 @@ public record LocalReports(
                 strongKeys.strongStatus(),
                 cluster.membersAwaitedForRollbackCheck().stream().map(NodeId::value).toList(),
                 cluster.clockStatus(),
-                repairRoutes.regions(repairState));
+                repairRoutes.regions(repairState),
+                status.corruption(),
+                repairStatus.scrub().unrepaired());
     }
 }

@@ -52,6 +52,10 @@ public final class NodeRoutes {
         this.registry = registry;
         this.meters = new Meters(registry);
         strongGauges.registerMetrics(meters);
+        registerMetrics();
+    }
+
+    private void registerMetrics() {
         gauge("coterie.storage.keys", "Records, including tombstones", StorageStatistics::keys);
         gauge("coterie.storage.used.bytes", "Bytes of pages in use", StorageStatistics::usedBytes);
         gauge(
@@ -92,6 +96,14 @@ public final class NodeRoutes {
                 "Shards that stopped after a disk failure",
                 shard -> shard.stopped() ? 1 : 0);
         meters.gauge(
+                "coterie.storage.corrupt.shards",
+                "Stopped shards whose files are corrupt or unreadable",
+                () -> status.corruption().shards().size());
+        meters.gauge(
+                "coterie.storage.set.aside.shards",
+                "Directories of corrupt shards that were set aside",
+                () -> status.corruption().setAside().size());
+        meters.gauge(
                 "coterie.ready",
                 "1 while the node accepts requests for values",
                 () -> gate.closedReason() == null ? 1 : 0);
@@ -129,7 +141,9 @@ public final class NodeRoutes {
                 repairRoutes.hintTargets(),
                 repairRoutes.unverified(),
                 repairRoutes.antiEntropyDocument(),
-                strongGauges.document(registry));
+                strongGauges.document(registry),
+                status.corruption(),
+                repairRoutes.scrubStatus());
     }
 
     private static NodeDocument.Storage storage(List<StorageStatistics> shards) {

@@ -1,5 +1,6 @@
 package coterie.http.admin;
 
+import coterie.http.document.CorruptionDocument;
 import coterie.storage.CompactionStatus;
 import coterie.storage.StorageStatistics;
 import java.io.IOException;
@@ -31,4 +32,6 @@ public interface NodeStatus {
     void startCompaction();
 
     CompactionStatus compaction();
+
+    CorruptionDocument corruption();
 }

@@ -8,6 +8,7 @@ import coterie.http.edge.HttpExchange;
 import coterie.replication.membership.ClusterChanges;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.repair.PeerRepairStatus;
+import coterie.replication.repair.ScrubStatus;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
@@ -112,6 +113,19 @@ public final class RepairRoutes {
                 exchange.runOnEventLoop(() -> exchange.sendJson(202, Map.of("round", round))));
     }
 
+    ScrubStatus scrubStatus() {
+        return status.scrub();
+    }
+
+    public void scrub(HttpExchange exchange) {
+        exchange.sendJson(200, status.scrub());
+    }
+
+    public void startScrub(HttpExchange exchange) {
+        status.startScrub(
+                () -> exchange.runOnEventLoop(() -> exchange.sendJson(202, status.scrub())));
+    }
+
     /**
      * Collects the current repair state from the shards, and then runs the callback on the
      * exchange's event loop.
@@ -176,6 +190,14 @@ public final class RepairRoutes {
                 "coterie.background.bytes.per.second",
                 "The current rate limit of background work",
                 status::backgroundBytesPerSecond);
+        meters.gauge(
+                "coterie.storage.unrepaired.rows",
+                "Corrupt rows that are not repaired yet",
+                () -> status.scrub().unrepaired());
+        meters.gauge(
+                "coterie.scrub.last.timestamp.seconds",
+                "When the last scrub finished; 0 if none has since start",
+                () -> status.scrub().finishedAtMillis() / 1e3);
     }
 
     private double oldestVerifiedAgeSeconds() {

@@ -2,6 +2,7 @@ package coterie.http.admin;
 
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.PeerRepairStatus;
+import coterie.replication.repair.ScrubStatus;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
@@ -30,6 +31,12 @@ public interface RepairStatus {
      * number.
      */
     void startRound(IntConsumer listener);
+
+    /** The progress or result of the latest scrub. */
+    ScrubStatus scrub();
+
+    /** Starts a new pass of the scrub at full rate. The callback runs once, on any thread. */
+    void startScrub(Runnable onStarted);
 
     /** The current rate limit of background work. */
     long backgroundBytesPerSecond();

@@ -3,6 +3,7 @@ package coterie.http.document;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.repair.AntiEntropyStatus;
+import coterie.replication.repair.ScrubStatus;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param operations the number of responses by method and status class
  * @param strong null in responses of version 0.1.0
+ * @param corruption null in responses before version 0.5.0
+ * @param scrub null in responses before version 0.5.0
  */
 public record NodeDocument(
         String id,
@@ -25,7 +28,9 @@ public record NodeDocument(
         List<HintsDocument.Target> hints,
         List<HintsDocument.Unverified> unverified,
         AntiEntropy antiEntropy,
-        @Nullable Strong strong) {
+        @Nullable Strong strong,
+        @Nullable CorruptionDocument corruption,
+        @Nullable ScrubStatus scrub) {
 
     public record Storage(
             long keys,

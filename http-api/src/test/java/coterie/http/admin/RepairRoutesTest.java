@@ -8,6 +8,7 @@ import coterie.http.FakeRepairStatus;
 import coterie.http.RawClient;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.PeerRepairStatus;
+import coterie.replication.repair.ScrubStatus;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -187,5 +188,19 @@ class RepairRoutesTest {
             assertThat(api.store.puts.getLast().kind())
                     .hasToString(kind.toUpperCase(java.util.Locale.ROOT));
         }
+    }
+
+    @Test
+    void aScrubCanBeStartedAndItsUnrepairedRowsAreReported() {
+        assertThat(api.request("POST", "/v1/node/scrub").text()).contains("\"running\":true");
+
+        api.repair.scrub = new ScrubStatus(false, 1, 90, 3, 2, 5_000, true);
+
+        assertThat(api.request("GET", "/v1/node/scrub").json())
+                .isEqualTo(api.request("GET", "/v1/node").json().get("scrub"));
+        assertThat(api.request("GET", "/metrics").text())
+                .contains("coterie_storage_unrepaired_rows 2.0");
+        assertThat(api.request("GET", "/v1/cluster/safety").text())
+                .contains("\"degraded\",\"text\":\"n1 has 2 corrupt rows");
     }
 }
