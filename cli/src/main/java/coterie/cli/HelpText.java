@@ -56,6 +56,7 @@ final class HelpText {
                             "set",
                             "cancel",
                             "compact",
+                            "scrub",
                             "token"),
                     new Group("Recover from permanent loss", "recover", "accept-loss", "trust"),
                     new Group("Measure and simulate", "bench", "simulate", "protocol"),

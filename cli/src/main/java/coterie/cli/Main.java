@@ -5,6 +5,7 @@ import coterie.cli.admin.CompactCommand;
 import coterie.cli.admin.LeaveCommand;
 import coterie.cli.admin.RemoveCommand;
 import coterie.cli.admin.ReplaceCommand;
+import coterie.cli.admin.ScrubCommand;
 import coterie.cli.admin.SetCommand;
 import coterie.cli.admin.TokenCommand;
 import coterie.cli.api.ApiClient;
@@ -196,6 +197,7 @@ public final class Main implements Runnable {
                         new AcceptLossCommand(),
                         new TrustCommand(),
                         new CompactCommand(),
+                        new ScrubCommand(),
                         new RecoverCommand(),
                         new ConfigCommand(),
                         new PrepareCommand(Main::run),

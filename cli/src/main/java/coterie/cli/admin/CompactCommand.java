@@ -1,20 +1,16 @@
 package coterie.cli.admin;
 
 import coterie.cli.api.ApiClient;
-import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.output.PlanText;
 import coterie.cli.output.StandardOutput;
 import coterie.storage.CompactionStatus;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.SortedMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -41,38 +37,7 @@ public final class CompactCommand implements Subcommand {
 
     @Override
     public Integer call() throws InterruptedException {
-        ApiClient api = client.client();
-        SortedMap<String, String> members = api.memberAddresses();
-        for (String id : ids) {
-            if (!members.containsKey(id)) {
-                throw new ProblemException(
-                        "not-found: '%s' is not one of the members %s"
-                                .formatted(id, members.keySet()));
-            }
-        }
-        if (!ids.isEmpty()) {
-            members.keySet().retainAll(ids);
-        }
-        MemberClients clients = client.memberClients(api);
-        List<String> failed = new ArrayList<>();
-        for (Map.Entry<String, String> member : members.entrySet()) {
-            String id = member.getKey();
-            try {
-                compact(id, clients.connect(id, member.getValue()));
-            } catch (ProblemException | UnreachableException e) {
-                if (e instanceof ProblemException problem && problem.isAccessDenied()) {
-                    throw e;
-                }
-                System.err.println(
-                        (e instanceof UnreachableException ? "unreachable: " : "")
-                                + e.getMessage());
-                failed.add(id);
-            }
-        }
-        if (!failed.isEmpty()) {
-            throw new ProblemException(
-                    "incomplete: these members were not compacted: " + String.join(", ", failed));
-        }
+        MemberTask.runOnEach(client, ids, "were not compacted", CompactCommand::compact);
         return 0;
     }
 

@@ -1,0 +1,193 @@
+package coterie.cli.admin;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
+import coterie.cli.command.DurationConverter;
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.cli.output.StandardOutput;
+import coterie.http.document.CorruptionDocument;
+import coterie.http.document.NodeDocument;
+import coterie.replication.repair.ScrubStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "scrub",
+        description = {
+            "Checks the data of running members for corruption.",
+            "It checks one member at a time, at full rate, and waits while the member repairs what"
+                    + " was found. It exits with 0 only if every check completed and every copy is"
+                    + " whole. If this command is interrupted, the current member still finishes."
+        },
+        footer = "coterie scrub n1",
+        mixinStandardHelpOptions = true)
+public final class ScrubCommand implements Subcommand {
+
+    private static final String PATH = "/v1/node/scrub";
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+    /** A pass is repeated if the member restarts, as it does to replace a corrupt shard. */
+    private static final int MAX_PASSES = 4;
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Parameters(paramLabel = "ID", description = "the members to check (default: all)")
+    private List<String> ids = List.of();
+
+    @Option(
+            names = "--repair-timeout",
+            paramLabel = "TIME",
+            converter = DurationConverter.class,
+            description =
+                    "how long to wait for a restart or repair that makes no progress (default: 2m)")
+    private Duration repairTimeout = Duration.ofMinutes(2);
+
+    @Override
+    public Integer call() throws InterruptedException {
+        MemberTask.runOnEach(client, ids, "are not known to be whole", this::scrub);
+        return 0;
+    }
+
+    private void scrub(String id, ApiClient node) throws InterruptedException {
+        for (int pass = 0; pass < MAX_PASSES; pass++) {
+            NodeDocument before = await(id, node, ScrubCommand::outage);
+            System.err.println(id + ": scrubbing");
+            ScrubStatus result = runPass(node);
+            NodeDocument after = await(id, node, ScrubCommand::pendingRepair);
+            List<String> setAside = new ArrayList<>(corruption(after).setAside());
+            setAside.removeAll(corruption(before).setAside());
+            try (StandardOutput console = new StandardOutput()) {
+                if (!setAside.isEmpty()) {
+                    console.line(
+                            "%s has set corrupt files aside in %s, and was refilled"
+                                    .formatted(id, String.join(", ", setAside)));
+                } else if (result != null && result.passes() > scrubStatus(before).passes()) {
+                    console.line(
+                            "%s is whole: %s rows checked, %s repaired"
+                                    .formatted(id, result.rows(), result.corrupt()));
+                    if (!result.hasAllChecksums()) {
+                        System.err.println(
+                                "warning: rows that "
+                                        + id
+                                        + " stored before its upgrade are only partly checked");
+                    }
+                    return;
+                }
+            }
+        }
+        throw new ProblemException(
+                "failed: the scrub of " + id + " has ended early; see 'coterie status'");
+    }
+
+    /** Returns null if the member has stopped meanwhile. */
+    private static @Nullable ScrubStatus runPass(ApiClient node) throws InterruptedException {
+        try {
+            ScrubStatus status =
+                    node.request("POST", PATH, Map.of(), new byte[0]).as(ScrubStatus.class);
+            while (status.running()) {
+                Thread.sleep(POLL_INTERVAL);
+                status = node.get(PATH).as(ScrubStatus.class);
+            }
+            return status;
+        } catch (UnreachableException | ProblemException e) {
+            rethrowClientError(e);
+            return null;
+        }
+    }
+
+    /** Polls the member until the function finds no problem, or the same one for too long. */
+    private NodeDocument await(
+            String id, ApiClient node, Function<NodeDocument, Optional<String>> findProblem)
+            throws InterruptedException {
+        String previous = "";
+        long changedNanos = System.nanoTime();
+        while (true) {
+            NodeDocument report = fetch(node);
+            String problem = "does not respond; see its log";
+            if (report != null) {
+                Optional<String> found = findProblem.apply(report);
+                if (found.isEmpty()) {
+                    return report;
+                }
+                problem = found.get();
+            }
+            if (!problem.equals(previous)) {
+                System.err.println(id + " " + problem);
+                previous = problem;
+                changedNanos = System.nanoTime();
+            } else if (System.nanoTime() - changedNanos >= repairTimeout.toNanos()) {
+                throw new ProblemException("failed: " + id + " " + problem);
+            }
+            Thread.sleep(POLL_INTERVAL);
+        }
+    }
+
+    private static @Nullable NodeDocument fetch(ApiClient node) {
+        try {
+            return node.get("/v1/node").as(NodeDocument.class);
+        } catch (UnreachableException | ProblemException e) {
+            rethrowClientError(e);
+            return null;
+        }
+    }
+
+    private static void rethrowClientError(RuntimeException e) {
+        if (e instanceof ProblemException problem && problem.isClientError()) {
+            throw e;
+        }
+    }
+
+    private static Optional<String> outage(NodeDocument node) {
+        return corruption(node).shards().stream()
+                .findFirst()
+                .map(shard -> "has a corrupt " + shard.file() + ": " + shard.problem())
+                .or(() -> node.ready() ? Optional.empty() : Optional.of("is starting or stopping"));
+    }
+
+    private static Optional<String> pendingRepair(NodeDocument node) {
+        long rows = scrubStatus(node).unrepaired();
+        long partitions =
+                node.unverified().stream()
+                        .filter(entry -> entry.target().equals(node.id()))
+                        .count();
+        NodeDocument.Strong strong = node.strong();
+        if (strong != null) {
+            partitions = Math.max(partitions, strong.status().learningPartitions());
+        }
+        Optional<String> backlog =
+                rows + partitions == 0
+                        ? Optional.empty()
+                        : Optional.of(
+                                "has %s corrupt rows to repair, and %s partitions to refill"
+                                        .formatted(rows, partitions));
+        return outage(node).or(() -> backlog);
+    }
+
+    private static ScrubStatus scrubStatus(NodeDocument node) {
+        return require(node.scrub(), node);
+    }
+
+    private static CorruptionDocument corruption(NodeDocument node) {
+        return require(node.corruption(), node);
+    }
+
+    private static <T> T require(@Nullable T field, NodeDocument node) {
+        if (field == null) {
+            throw new ProblemException(
+                    "failed: %s runs version %s; upgrade it first"
+                            .formatted(node.id(), node.version()));
+        }
+        return field;
+    }
+}
