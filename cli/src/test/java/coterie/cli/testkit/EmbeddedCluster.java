@@ -61,6 +61,12 @@ public final class EmbeddedCluster implements AutoCloseable {
         return this;
     }
 
+    public void awaitSafe() {
+        PartitionableCluster.await(
+                "the cluster is safe",
+                () -> api(0).getJson("/v1/cluster/safety").path("verdict").asText().equals("safe"));
+    }
+
     public LocalCluster localCluster() {
         return cluster;
     }
@@ -88,6 +94,10 @@ public final class EmbeddedCluster implements AutoCloseable {
 
     public void kill(int node) {
         cluster.kill(cluster.nodes().get(node));
+    }
+
+    public void stop(int node) throws InterruptedException {
+        cluster.stopNode(cluster.nodes().get(node));
     }
 
     public void start(int node) throws StartException, InterruptedException {
