@@ -1,5 +1,6 @@
 package coterie.storage.core;
 
+import coterie.storage.codec.KeyCodec;
 import coterie.storage.table.RowKeys;
 import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
@@ -37,6 +38,11 @@ record ChecksumBlock(
     static final int ENTRY_BYTES = Long.BYTES + Integer.BYTES;
 
     private static final int HEADER_BYTES = Integer.BYTES + 1 + Long.BYTES + Short.BYTES;
+
+    /** A corrupt length could otherwise lead a read beyond the end of the file. */
+    private static final int MAX_BYTES =
+            HEADER_BYTES + KeyCodec.MAX_HINT_BYTES + MAX_ENTRIES * ENTRY_BYTES;
+
     static final long HASH_FACTOR = 0x9E37_79B9_7F4A_7C15L;
 
     static ChecksumBlock pending(ShardTable table, long salt, byte[] after) {
@@ -65,7 +71,7 @@ record ChecksumBlock(
         if (rowKey.length == 0
                 || rowKey[0] >> 1 != table.number()
                 || row.remaining() < HEADER_BYTES
-                || row.remaining() > Flusher.PAGE_BYTES) {
+                || row.remaining() > MAX_BYTES) {
             return null;
         }
         ByteBuffer in = row.slice();

@@ -121,25 +121,11 @@ public final class Engine implements StorageEngine {
         buffers = new WriteBuffers(settings.durability() == Durability.ASYNC, records, hash);
         RowScrubber scrubber = new RowScrubber(tables, buffers, partitioner, runId);
         scrubber.checkAtStart(disk.isSuspect(), trees);
-        ShardState initialState = dotSequence.nextState(false, null);
-        trees.commitAtStartup(initialState);
-        dotSequence.onCommitted(initialState);
-        log.beginRun(runId);
-        log.resetMark(
-                initialState.commitNumber(),
-                trees.hasSingleCopyRecords(log.hasSingleCopyRecords()));
+        long commit = beginRun(log, dotSequence, trees);
         diskSpace =
                 new DiskSpaceGuard(tables, disk.space(), settings.mapSize().maxBytes(), runtime);
         flusher =
-                new Flusher(
-                        tables,
-                        log,
-                        buffers,
-                        trees,
-                        diskSpace,
-                        runtime,
-                        initialState.commitNumber(),
-                        memtableBytes);
+                new Flusher(tables, log, buffers, trees, diskSpace, runtime, commit, memtableBytes);
         groupCommit = new GroupCommit(tables, log, buffers, flusher, dotSequence, trees, runtime);
         applier = new Applier(tables, dotSequence, partitioner, settings, runtime);
         queue = new UpdateQueue(settings.queue(), runtime::wakeWriterSoon);
@@ -163,6 +149,17 @@ public final class Engine implements StorageEngine {
                 new BackgroundReader(
                         tables, buffers, writer, runtime, partitioner, dotSequence, scrubber);
         tables.setFatalCorruptionListener(runtime::onCorruption);
+    }
+
+    /** Makes the first commit of this run, and returns its number. */
+    private static long beginRun(CommitLog log, DotSequence dotSequence, ShardTrees trees)
+            throws IOException {
+        ShardState state = dotSequence.nextState(false, null);
+        trees.commitAtStartup(state);
+        dotSequence.onCommitted(state);
+        log.beginRun(state.runId());
+        log.resetMark(state.commitNumber(), trees.hasSingleCopyRecords(log.hasSingleCopyRecords()));
+        return state.commitNumber();
     }
 
     /**

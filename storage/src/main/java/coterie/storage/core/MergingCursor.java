@@ -6,6 +6,7 @@ import coterie.storage.table.RowKeys;
 import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +25,7 @@ final class MergingCursor implements AutoCloseable {
     private final byte[] prefix;
     private final boolean reverse;
     private final SortedTables.Cursor cursor;
-    private Iterator<byte[]> overlayKeys;
+    private Iterator<byte[]> overlayKeys = Collections.emptyIterator();
     private byte @Nullable [] tableKey;
     private byte @Nullable [] overlayKey;
     private boolean isAtTableRow;

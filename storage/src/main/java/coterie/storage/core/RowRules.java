@@ -88,7 +88,7 @@ final class RowRules {
     /** Returns the index that must list a row, or null. */
     static @Nullable ShardTable listingOf(ShardTable table, byte[] key) throws MalformedException {
         if (table == ShardTable.REGISTERS && key.length > Short.BYTES) {
-            String bucket = ReadView.keyOf(key).bucket();
+            String bucket = KeyCodec.decodeRecordKey(ByteBuffer.wrap(key)).bucket();
             return !Key.isInternalBucket(bucket) || Key.hasCollections(bucket)
                     ? ShardTable.REGISTER_LISTING
                     : null;
@@ -98,7 +98,7 @@ final class RowRules {
 
     private static boolean isInItsPartition(byte[] recordKey, Partitioner partitioner)
             throws MalformedException {
-        Key key = ReadView.keyOf(recordKey);
+        Key key = KeyCodec.decodeRecordKey(ByteBuffer.wrap(recordKey));
         return Arrays.equals(recordKey, KeyCodec.recordKey(partitioner.of(key), key));
     }
 

@@ -91,9 +91,7 @@ final class SampleDirectory {
     private static <T> @Nullable T await(Engine engine, Consumer<Consumer<T>> request) {
         CompletableFuture<T> result = new CompletableFuture<>();
         request.accept(result::complete);
-        while (!result.isDone() && !engine.isStopped()) {
-            Thread.yield();
-        }
+        while (!result.isDone() && !engine.isStopped()) { Thread.onSpinWait(); }
         return result.getNow(null);
     }
 
@@ -232,7 +230,7 @@ final class SampleDirectory {
     void flush() {
         for (Engine engine : engines) {
             while (!engine.ensureFlushed(engine.lastCommitNumber()) && !engine.isStopped()) {
-                Thread.yield();
+                Thread.onSpinWait();
             }
         }
     }
