@@ -19,6 +19,7 @@ import coterie.storage.StoredRecord;
  * @param oldestCursorMillis the cluster time before which cursors had expired when the retention
  *     was last raised, or 0. Those cursors stay expired, because tombstones that they have not
  *     reached may have been purged
+ * @param overwrite whether a write without a context replaces what a read would return
  */
 public record BucketProperties(
         int n,
@@ -30,7 +31,8 @@ public record BucketProperties(
         long ttlMillis,
         long changesMillis,
         long feedId,
-        long oldestCursorMillis) {
+        long oldestCursorMillis,
+        boolean overwrite) {
     /** The shortest time to live. */
     public static final long MIN_TTL_MILLIS = 1_000;
 
@@ -85,7 +87,7 @@ public record BucketProperties(
     /** Creates properties with no earlier n, time to live or change feed. */
     public BucketProperties(
             int n, ReplicaCount r, ReplicaCount w, Quorum.Kind kind, Conflict conflict) {
-        this(n, r, w, kind, conflict, ReplicationFactors.NONE, 0, 0, 0, 0);
+        this(n, r, w, kind, conflict, ReplicationFactors.NONE, 0, 0, 0, 0, false);
     }
 
     /** Returns a copy with these previous values of n, excluding the current value. */
@@ -100,7 +102,8 @@ public record BucketProperties(
                 ttlMillis,
                 changesMillis,
                 feedId,
-                oldestCursorMillis);
+                oldestCursorMillis,
+                overwrite);
     }
 
     /** Returns a copy with this default time to live, where 0 means none. */
@@ -115,18 +118,24 @@ public record BucketProperties(
                 millis,
                 changesMillis,
                 feedId,
-                oldestCursorMillis);
+                oldestCursorMillis,
+                overwrite);
     }
 
     /** Returns a copy with this change feed retention and id, where 0 ms means no feed. */
     public BucketProperties withFeed(long millis, long id) {
         return new BucketProperties(
-                n, r, w, kind, conflict, earlierN, ttlMillis, millis, millis == 0 ? 0 : id, 0);
+                n, r, w, kind, conflict, earlierN, ttlMillis, millis, millis == 0 ? 0 : id, 0, overwrite);
     }
 
     public BucketProperties withOldestCursor(long millis) {
         return new BucketProperties(
-                n, r, w, kind, conflict, earlierN, ttlMillis, changesMillis, feedId, millis);
+                n, r, w, kind, conflict, earlierN, ttlMillis, changesMillis, feedId, millis, overwrite);
+    }
+
+    public BucketProperties withOverwrite(boolean isOn) {
+        return new BucketProperties(
+                n, r, w, kind, conflict, earlierN, ttlMillis, changesMillis, feedId, oldestCursorMillis, isOn);
     }
 
     /** The timestamp of the oldest feed cursor that is still valid at the given cluster time. */

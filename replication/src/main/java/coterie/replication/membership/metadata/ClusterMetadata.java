@@ -268,6 +268,9 @@ public record ClusterMetadata(
                                         ? before.earlierN().with(before.n())
                                         : ReplicationFactors.NONE));
         ClusterVersion next = requested.hasTtlOrFeed() ? version.max(ClusterVersion.V0_3) : version;
+        if (requested.overwrite()) {
+            next = next.max(ClusterVersion.V0_5);
+        }
         return new CommandResult(
                 new ClusterMetadata(
                         membership, addresses, changed, id, strong, credentials, lease, next),

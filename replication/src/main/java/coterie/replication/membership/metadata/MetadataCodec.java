@@ -82,6 +82,9 @@ public final class MetadataCodec {
 
     private static final int FIRST_SYMBOLIC_COUNT = 128;
 
+    /** A bit in the byte of a bucket's conflict mode. It requires {@link ClusterVersion#V0_5}. */
+    private static final int OVERWRITE_FLAG = 128;
+
     private MetadataCodec() {}
 
     /**
@@ -493,16 +496,19 @@ public final class MetadataCodec {
         put(out, properties.r());
         put(out, properties.w());
         out.u8(properties.kind().ordinal());
-        out.u8(properties.conflict().ordinal());
+        out.u8(properties.conflict().ordinal() | (properties.overwrite() ? OVERWRITE_FLAG : 0));
     }
 
     private static BucketProperties readProperties(Input in) throws MalformedException {
-        return new BucketProperties(
-                in.u8(),
-                readReplicaCount(in),
-                readReplicaCount(in),
-                byOrdinal(List.of(Quorum.Kind.values()), in.u8()),
-                byOrdinal(List.of(BucketProperties.Conflict.values()), in.u8()));
+        int n = in.u8();
+        ReplicaCount r = readReplicaCount(in);
+        ReplicaCount w = readReplicaCount(in);
+        Quorum.Kind kind = byOrdinal(List.of(Quorum.Kind.values()), in.u8());
+        int mode = in.u8();
+        BucketProperties.Conflict conflict =
+                byOrdinal(List.of(BucketProperties.Conflict.values()), mode & ~OVERWRITE_FLAG);
+        return new BucketProperties(n, r, w, kind, conflict)
+                .withOverwrite((mode & OVERWRITE_FLAG) != 0);
     }
 
     private static void put(Output out, ReplicaCount count) {
