@@ -58,7 +58,15 @@ public final class Batch {
         return append("put", bucket, key, null, bucket.codec().encode(value));
     }
 
-    /** Adds a {@linkplain Bucket#delete delete of a previously read version}. */
+    /** Adds an {@linkplain Bucket#overwrite overwrite}. */
+public <T> Batch overwrite(Bucket<T> bucket, String key, T value) { return append(newEntry("put", bucket, key).put("overwrite", true), bucket, key, bucket.codec().encode(value)); }
+
+/** Adds a {@linkplain Bucket#delete(String) delete of the key's values}. */
+public Batch delete(Bucket<?> bucket, String key) {
+// The field makes a node before 0.5.0 reject what it would do only in part.
+return append(newEntry("delete", bucket, key).put("overwrite", true), bucket, key, null); }
+
+/** Adds a {@linkplain Bucket#delete(Versioned) delete of a previously read version}. */
     public <T> Batch delete(Bucket<T> bucket, Versioned<T> previous) {
         if (previous.version() == null) {
             // A delete without a context would also remove values written after the read.
@@ -102,12 +110,14 @@ public final class Batch {
         ObjectNode entry = newEntry(op, bucket, key);
         if (context != null) {
             entry.put("context", context);
-        }
+        } return append(entry, bucket, key, value); }
+
+private Batch append(ObjectNode entry, Bucket<?> bucket, String key, byte @Nullable [] value) {
         if (value != null) {
             entry.put("contentType", bucket.codec().contentType()).put("base64", value);
             bucket.expiry().addTo(entry);
         }
-        items.add(new Item(bucket, key, op.equals("get"), value, (entry + "\n").getBytes(UTF_8)));
+        items.add(new Item(bucket, key, entry.path("op").asText().equals("get"), value, (entry + "\n").getBytes(UTF_8)));
         return this;
     }
 

@@ -84,7 +84,7 @@ final class BatchSender {
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         part.forEach(i -> body.writeBytes(Objects.requireNonNull(items.get(i).line())));
         Request request =
-                Request.of("POST", "/v1/batch")
+                Request.of("POST", "/v1/batch").with(Bucket.OVERWRITE_HEADER, "false")
                         .withBody("application/x-ndjson", body.toByteArray());
         Coterie partClient =
                 client.withTimeout(
@@ -156,7 +156,8 @@ final class BatchSender {
                 parser.nextToken();
                 switch (name) {
                     case "status" -> status = parser.getIntValue();
-                    case "context" -> context = parser.getText();
+                    case "partial" -> { return new Result(item, List.of(), null, CoterieException.partial()); }
+case "context" -> context = parser.getText();
                     case "problem" -> problem = parser.readValueAsTree();
                     default -> parser.skipChildren();
                 }

@@ -31,7 +31,9 @@ public final class CoterieException extends RuntimeException {
         return new CoterieException(0, "unreachable", detail, mayHaveApplied, cause);
     }
 
-    /** Converts an error response. */
+    static CoterieException partial() { return new CoterieException(204, "partial", "the write was stored, but earlier values may remain, because too few replicas were read", true, null); }
+
+/** Converts an error response. */
     static CoterieException of(
             int status, JsonNode problem, boolean isRead, boolean earlierAttemptMayHaveApplied) {
         String code = ProblemCodes.of(problem).orElse("http-" + status);
@@ -81,7 +83,7 @@ public final class CoterieException extends RuntimeException {
 
     /**
      * The problem code, such as {@code precondition-failed}. The client itself can report {@code
-     * unreachable}, {@code closed}, {@code overloaded}, {@code unsupported}, {@code interrupted}
+     * unreachable}, {@code closed}, {@code overloaded}, {@code unsupported}, {@code partial}, {@code interrupted}
      * or, for a lock, {@code lost}.
      */
     public String code() {

@@ -40,6 +40,7 @@ public final class HttpApi {
                     RequestHeaders.CONTEXT,
                     HeaderValues.TIMEOUT_MS,
                     RequestHeaders.CONSISTENCY,
+                    RequestHeaders.OVERWRITE,
                     RequestHeaders.SESSION,
                     StrongKeyHeaders.REQUEST_ID,
                     StrongKeyHeaders.FENCING_TOKEN,

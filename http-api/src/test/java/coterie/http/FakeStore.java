@@ -167,6 +167,15 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     }
 
     private WriteOutcome write(PutRequest request) {
+        if (request.action() instanceof KeyWrite.Touch(long expiresAtMillis)) {
+            Siblings siblings = siblings(request.key());
+            Content content = siblings.onlyContent(expiresAtMillis);
+            return content == null
+                    ? new WriteOutcome.NotTouched(new ReadOutcome.Read(siblings, receipt(2)))
+                    : write(
+                            request.withAction(new KeyWrite.Store(content))
+                                    .withContext(siblings.context(), null));
+        }
         Value value = ((KeyWrite.Store) request.action()).value();
         StoredRecord record = records.get(request.key());
         RecordLookup current =

@@ -131,6 +131,7 @@ class EpochFilterTest {
                 KeyWrite.Store.DELETE,
                 new QuorumSpec(3, ReplicaCount.Symbolic.ONE, Quorum.Kind.SLOPPY),
                 TIMEOUT_MILLIS,
+                false,
                 false);
     }
 

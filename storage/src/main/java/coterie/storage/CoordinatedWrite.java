@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  *     still send; they are ignored unless the record contains them again
  * @param clusterMillis the cluster time, or {@link Value#NO_TIME}. Siblings that have expired by
  *     then are dropped, so that they do not fill the key
+ * @param overwrites whether the write supersedes all siblings on this replica, as well as its
+ *     context
  */
 public record CoordinatedWrite(
         @Nullable CausalContext context,
@@ -37,7 +39,8 @@ public record CoordinatedWrite(
         SiblingLimits limits,
         boolean lastWriteWins,
         CausalContext prunedContext,
-        long clusterMillis)
+        long clusterMillis,
+        boolean overwrites)
         implements Update {
 
     /**
@@ -63,7 +66,8 @@ public record CoordinatedWrite(
                 limits,
                 lastWriteWins,
                 CausalContext.EMPTY,
-                Value.NO_TIME);
+                Value.NO_TIME,
+                false);
     }
 
     /** Creates a write for a bucket that keeps siblings. */
@@ -85,6 +89,9 @@ public record CoordinatedWrite(
         CausalContext superseded = supersededContext(existing);
         if (superseded.greatestCounterOf(dotSource.incarnation()) > dotSource.lastCounter()) {
             return new Change.UnissuedDot(dotSource.lastCounter());
+        }
+        if (!superseded.covers(existing.context())) {
+            existing = existing.withoutCopiesHiddenBy(value);
         }
         Change.@Nullable WriteRejection rejection = checkLimits(existing, superseded);
         if (rejection != null) {
@@ -109,7 +116,7 @@ public record CoordinatedWrite(
     private CausalContext supersededContext(Siblings existing) {
         CausalContext clientContext =
                 context == null ? null : context.without(prunedContext.without(existing.context()));
-        if (lastWriteWins) {
+        if (lastWriteWins || overwrites) {
             return clientContext == null
                     ? existing.context()
                     : existing.context().join(clientContext);

@@ -20,6 +20,7 @@ public sealed interface Slot {
         public boolean accepts(Update update) {
             return switch (update) {
                 case CoordinatedWrite _,
+                        TouchWrite _,
                         MapWrite _,
                         FoldCounters _,
                         Merge _,
@@ -49,6 +50,7 @@ public sealed interface Slot {
         public boolean accepts(Update update) {
             return switch (update) {
                 case CoordinatedWrite _,
+                        TouchWrite _,
                         StoreHint _,
                         StoreWriteAsHint _,
                         RemoveDeliveredHint _,

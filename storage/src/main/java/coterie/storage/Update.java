@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Update
         permits CoordinatedWrite,
+                TouchWrite,
                 MapWrite,
                 FoldCounters,
                 Merge,

@@ -1,5 +1,7 @@
 package coterie.cli.api;
 
+import java.util.function.Function;
+
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -154,8 +156,14 @@ public final class ApiClient {
             @Nullable String context,
             @Nullable String etag,
             @Nullable String contentType,
-            @Nullable String expires,
-            byte[] body) {
+            @Nullable String expires, byte[] body, Function<String, @Nullable String> headers) {
+
+public ApiResponse(int status, @Nullable String context, @Nullable String etag, @Nullable String contentType, @Nullable String expires, byte[] body) { this(status, context, etag, contentType, expires, body, _ -> null); }
+
+public @Nullable String header(String name) { return headers.apply(name); }
+
+/** For the response to a delete or an overwrite. */
+public void warnIfPartial() { if (header("Coterie-Partial") != null) { System.err.println("coterie: warning: too few replicas responded, so earlier values may survive"); } }
 
         /**
          * Returns this response.
@@ -318,7 +326,7 @@ public final class ApiClient {
                     response.header("ETag"),
                     response.header("Content-Type"),
                     response.header("Coterie-Expires"),
-                    response.body());
+                    response.body(), response::header);
         } catch (CoterieException e) {
             throw new UnreachableException(e);
         }

@@ -1,5 +1,7 @@
 package coterie.cli.data;
 
+import coterie.cli.options.HiddenOptions;
+
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
@@ -18,7 +20,7 @@ import picocli.CommandLine.Mixin;
         name = "delete",
         description = "Deletes a key. It succeeds whether or not the key exists.",
         footer = "coterie delete cities zurich",
-        mixinStandardHelpOptions = true)
+        modelTransformer = HiddenOptions.IfAbsent.class, mixinStandardHelpOptions = true)
 public final class DeleteCommand implements Subcommand {
 
     private static final String CONTEXT_HEADER = "Coterie-Context";
@@ -45,20 +47,19 @@ public final class DeleteCommand implements Subcommand {
         condition.addTo(headers, space);
         fencingToken.addTo(headers);
         ApiClient api = client.client();
-        String context =
-                api.request("DELETE", keyParameters.path(api, space), headers, null)
-                        .requireSuccess()
-                        .context();
-        if (space == KeySpacePath.ORDINARY && !headers.containsKey(CONTEXT_HEADER)) {
-            deleteRemainingValues(api, headers, context);
-            warnIfStrongKeyExists(api);
-        }
+        boolean deletesAll = space == KeySpacePath.ORDINARY && !headers.containsKey(CONTEXT_HEADER);
+if (deletesAll && !headers.containsKey("Coterie-N") && !headers.containsKey("Coterie-Consistency")) { try { headers.put("Coterie-R", api.overlappingReadQuorum(keyParameters.bucket(), headers)); } catch (ProblemException _) {
+// The bucket's r applies, and the delete reports any problem that affects it too.
+} }
+ApiClient.ApiResponse response = api.request("DELETE", keyParameters.path(api, space), headers, null).requireSuccess();
+if (deletesAll) {
+if (response.header("Coterie-Siblings") == null) { deleteRemainingValues(api, headers, response.context()); } else { response.warnIfPartial(); }
+warnIfStrongKeyExists(api); }
         return 0;
     }
 
     /**
-     * Reads the key and deletes any remaining values, because a delete without a context removes
-     * only the values that its coordinator has.
+     * Reads the key and deletes any remaining values, because nodes before 0.5.0 delete only those that the coordinator has.
      */
     private void deleteRemainingValues(
             ApiClient api, Map<String, String> headers, @Nullable String context) {
@@ -67,10 +68,6 @@ public final class DeleteCommand implements Subcommand {
         ClientOptions.Consistency.putIfNotNull(readHeaders, CONTEXT_HEADER, context);
         ApiClient.ApiResponse readResponse;
         try {
-            if (!headers.containsKey("Coterie-N") && !headers.containsKey("Coterie-Consistency")) {
-                readHeaders.put(
-                        "Coterie-R", api.overlappingReadQuorum(keyParameters.bucket(), headers));
-            }
             readResponse = api.request("GET", path, readHeaders, null).requireSuccessOrNotFound();
         } catch (ProblemException | UnreachableException e) {
             System.err.println(

@@ -1,5 +1,7 @@
 package coterie.cli.data;
 
+import coterie.cli.api.ProblemException;
+
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.command.Subcommand;
@@ -50,7 +52,10 @@ public final class PutCommand implements Subcommand {
     @Option(names = "--json", description = "the same as --content-type application/json")
     private boolean json;
 
-    @Mixin private final ExpiryOptions expiry = new ExpiryOptions();
+    @Option(names = "--overwrite", negatable = true, description = "without --context, replace the key's values instead of adding a sibling" + " (default: the bucket's overwrite)")
+private @Nullable Boolean overwrite;
+
+@Mixin private final ExpiryOptions expiry = new ExpiryOptions();
 
     @Mixin private final StrongOptions strong = new StrongOptions();
 
@@ -83,11 +88,13 @@ public final class PutCommand implements Subcommand {
         condition.addTo(headers, space);
         fencingToken.addTo(headers);
         expiry.addTo(headers);
-        ApiClient api = client.client();
-        expiry.requireApplied(
-                api.request("PUT", keyParameters.path(api, space), headers, bytes())
-                        .requireSuccess());
-        return 0;
+        if (overwrite != null) { headers.put("Coterie-Overwrite", overwrite.toString()); }
+ApiClient api = client.client();
+ApiClient.ApiResponse response = api.request("PUT", keyParameters.path(api, space), headers, bytes()).requireSuccess();
+expiry.requireApplied(response);
+if (overwrite != null && overwrite && response.header("Coterie-Ignored") != null) { throw new ProblemException("failed: the node is too old for --overwrite, and has stored the value as a sibling"); }
+response.warnIfPartial();
+return 0;
     }
 
     private byte[] bytes() {

@@ -1,5 +1,7 @@
 package coterie.cli.data;
 
+import coterie.cli.options.HiddenOptions;
+
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.command.Subcommand;
@@ -18,7 +20,7 @@ import picocli.CommandLine.Spec;
         name = "touch",
         description = "Changes the expiry of a key's value.",
         footer = "coterie touch sessions ann --ttl 30m",
-        mixinStandardHelpOptions = true)
+        modelTransformer = HiddenOptions.IfAbsent.class, mixinStandardHelpOptions = true)
 public final class TouchCommand implements Subcommand {
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it

@@ -1,5 +1,7 @@
 package coterie.cli.transfer;
 
+import coterie.cli.options.HiddenOptions;
+
 import coterie.cli.api.DynamoClient;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
@@ -29,7 +31,7 @@ import picocli.CommandLine.Spec;
                     + " interrupted import can be repeated."
         },
         footer = "coterie import people people.csv --key-field id",
-        mixinStandardHelpOptions = true)
+        modelTransformer = HiddenOptions.Context.class, mixinStandardHelpOptions = true)
 public final class ImportCommand implements Subcommand {
 
     /** The number of lines between progress messages. */

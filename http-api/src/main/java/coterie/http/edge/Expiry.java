@@ -145,8 +145,12 @@ public record Expiry(String originalText, long ttlMillis, long expiresAtMillis) 
 
     /** Adds the value's expiry time to the response, if it has one. */
     public static void addResponseHeader(HttpExchange exchange, @Nullable Value value) {
-        if (value != null && value.hasExpiry()) {
-            exchange.header(EXPIRES, Json.formatTime(value.expiresAtMillis()));
+        addResponseHeader(exchange, value == null ? Value.NEVER : value.expiresAtMillis());
+    }
+
+    public static void addResponseHeader(HttpExchange exchange, long expiresAtMillis) {
+        if (expiresAtMillis != Value.NEVER) {
+            exchange.header(EXPIRES, Json.formatTime(expiresAtMillis));
         }
     }
 

@@ -2,6 +2,7 @@ package coterie.http.edge;
 
 import coterie.console.TrafficReport;
 import coterie.replication.api.Failure;
+import coterie.ring.Key;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
@@ -20,7 +21,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.DoubleStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Counts and times responses, by method and status class. Thread-safe. */
 public final class RequestMeter {
@@ -35,6 +39,12 @@ public final class RequestMeter {
                     HttpMethod.valueOf("other"));
 
     private static final int STATUS_CLASSES = 6;
+
+    /** Concurrent writers rarely leave this many siblings, but writes without a context soon do. */
+    private static final int MANY_SIBLINGS = 10;
+
+    private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final Logger LOG = LoggerFactory.getLogger(RequestMeter.class);
 
     private static final Set<ApiOperation> READS =
             Set.of(
@@ -61,6 +71,8 @@ public final class RequestMeter {
     private final Counter unknownOutcomes;
     private final Counter shed;
     private final Counter quorumFailures;
+    private final Counter writesWithManySiblings;
+    private final AtomicLong nextWarningNanos = new AtomicLong(System.nanoTime());
     private final AtomicInteger requestsInFlight = new AtomicInteger();
     private final AtomicInteger unsentResponses = new AtomicInteger();
 
@@ -91,6 +103,10 @@ public final class RequestMeter {
                             "operation",
                             operation.label()));
         }
+        this.writesWithManySiblings =
+                meters.counter(
+                        "coterie.http.many.siblings",
+                        "Writes that left their key with " + MANY_SIBLINGS + " or more siblings");
         this.overloaded = meters.counter("coterie.http.overloaded", "Requests rejected with 429");
         meters.gauge("coterie.http.requests.running", "Requests in flight", requestsInFlight::get);
         this.shed =
@@ -197,6 +213,23 @@ public final class RequestMeter {
 
     void recordShed() {
         shed.increment();
+    }
+
+    public void recordSiblings(Key key, int count) {
+        if (count >= MANY_SIBLINGS) {
+            writesWithManySiblings.increment();
+            long nowNanos = System.nanoTime();
+            long dueNanos = nextWarningNanos.get();
+            if (nowNanos - dueNanos >= 0
+                    && nextWarningNanos.compareAndSet(
+                            dueNanos, nowNanos + WARNING_INTERVAL_NANOS)) {
+                LOG.warn(
+                        "a key in the bucket '{}' has {} siblings; its writes need a context, Coterie-Overwrite: true,"
+                                + " or the bucket property overwrite",
+                        key.bucket(),
+                        count);
+            }
+        }
     }
 
     public void recordWriteFailure(Failure failure) {

@@ -31,7 +31,8 @@ final class BatchBody {
                                     "contentType",
                                     "ttl",
                                     "expiresAt",
-                                    "id"),
+                                    "id",
+                                    "overwrite"),
                             MapUpdateBody.OPERATIONS.stream())
                     .toList();
 

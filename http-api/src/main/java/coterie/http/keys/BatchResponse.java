@@ -7,6 +7,7 @@ import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;
 import coterie.http.edge.StreamedResponse;
 import coterie.http.edge.Subrequests;
+import coterie.replication.api.WriteOutcome;
 import coterie.ring.Key;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
@@ -129,6 +130,13 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         }
         if (result.expiresAtMillis() != Value.NEVER) {
             json.writeStringField("expiresAt", Json.formatTime(result.expiresAtMillis()));
+        }
+        WriteOutcome.Written written = result.written();
+        if (written != null && written.siblingCount() > 0) {
+            json.writeNumberField("siblingCount", written.siblingCount());
+        }
+        if (written != null && written.isPartial()) {
+            json.writeBooleanField("partial", true);
         }
         Siblings siblings = result.siblings();
         if (siblings != null) {

@@ -133,7 +133,9 @@ public record BatchRoute(
                         ContextTokens.decodeOptional(
                                 key, entry.fields().optional("context"), "context");
                 KeyWrite write = parseWrite(key, entry);
-                return new Parsed(key, operation, () -> action(key, isRead, context, write));
+                Boolean overwrite = entry.fields().overwrite();
+                return new Parsed(
+                        key, operation, () -> action(key, isRead, context, write, overwrite));
             } catch (RequestRejectedException e) {
                 return new Parsed(
                         key,
@@ -176,8 +178,9 @@ public record BatchRoute(
                 Key key,
                 boolean isRead,
                 ContextTokens.@Nullable ClientContext context,
-                KeyWrite write) {
-            RequestHeaders options = authorizeAndGetOptions(key, isRead);
+                KeyWrite write,
+                @Nullable Boolean overwrite) {
+            RequestHeaders options = authorizeAndGetOptions(key, isRead).withOverwrite(overwrite);
             return isRead
                     ? (timeoutNanos, listener) ->
                             route.keyOperations()

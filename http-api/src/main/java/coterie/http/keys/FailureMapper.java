@@ -19,6 +19,10 @@ import org.jspecify.annotations.Nullable;
 /** Maps a node's {@link Failure}s to the problem documents that clients receive. */
 final class FailureMapper {
 
+    private static final String SIBLING_ADVICE =
+            "read, merge, and write with the context; or replace them with Coterie-Overwrite: true"
+                    + " (--overwrite), or with the bucket property overwrite";
+
     private static final String ID_ADVICE =
             "ids are removed after about half an hour if all members are up, and do not block updates without one";
 
@@ -178,15 +182,16 @@ final class FailureMapper {
                                     ProblemCode.TOO_MANY_SIBLINGS,
                                     "the key would have more than "
                                             + tooMany.limit()
-                                            + " siblings: read, merge, and write with the context")
+                                            + " siblings: "
+                                            + SIBLING_ADVICE)
                             .with("limit", tooMany.limit());
             case Change.SiblingsTooLarge tooLarge ->
                     Problem.of(
                                     ProblemCode.TOO_MANY_SIBLINGS,
                                     "the key's siblings would have more than "
                                             + tooLarge.limitBytes()
-                                            + " bytes together: read, merge, and write with the"
-                                            + " context")
+                                            + " bytes together: "
+                                            + SIBLING_ADVICE)
                             .with("limit", tooLarge.limitBytes());
             case Change.UnissuedDot _ ->
                     Problem.badRequest(

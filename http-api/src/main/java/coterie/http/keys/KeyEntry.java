@@ -135,6 +135,10 @@ final class KeyEntry {
         return fields.get(name);
     }
 
+    @Nullable Boolean overwrite() {
+        return fields.containsKey("overwrite") ? Boolean.valueOf(fields.get("overwrite")) : null;
+    }
+
     String required(String name) {
         String text = fields.get(name);
         if (text == null) {
@@ -158,6 +162,12 @@ final class KeyEntry {
         if (name.equals("json")) {
             json = EmbeddedValue.readJson(parser, body, false);
             return "";
+        }
+        if (name.equals("overwrite")) {
+            if (!token.isBoolean()) {
+                throw invalid(name, parser.getText(), "true or false");
+            }
+            return parser.getText();
         }
         boolean isFlag = name.equals("ifAbsent") || name.equals("delete");
         if (token != (isFlag ? JsonToken.VALUE_TRUE : JsonToken.VALUE_STRING)) {

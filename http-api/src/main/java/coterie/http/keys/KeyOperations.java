@@ -22,7 +22,6 @@ import coterie.ring.Key;
 import coterie.storage.Change;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Siblings;
-import coterie.storage.version.Value;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +41,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
         if (options.isSession()) {
             exchange.header(RequestHeaders.SESSION, "1");
         }
-        return options;
+        return kind == RequestKind.WRITE ? options.withWriteOptions(exchange.headers()) : options;
     }
 
     void get(
@@ -82,7 +81,9 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                         options.requiredReplicas(),
                         options.kind(),
                         timeoutNanos,
-                        trace),
+                        trace,
+                        options.precedingR(),
+                        options.overwrite()),
                 listener);
     }
 
@@ -152,8 +153,8 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
     }
 
     /**
-     * Reads a key and deletes what was read, so that a concurrent write survives. A delete without
-     * a context would instead miss the values that its coordinator lacks.
+     * Deletes a key if it has a value. Unlike a delete without a context, this fails if the read
+     * misses its R, and reports an absent key, which prefix deletes do not count.
      */
     void readAndDelete(
             Key key,
@@ -211,16 +212,31 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
 
     KeyResult result(Key key, KeyWrite action, RequestHeaders options, WriteOutcome outcome) {
         return switch (outcome) {
-            case WriteOutcome.Written written ->
-                    action instanceof KeyWrite.Store(Value value)
-                            ? KeyResult.written(
-                                            key,
-                                            ContextTokens.encode(
-                                                    key,
-                                                    written.context(),
-                                                    written.latestWriteMillis()))
-                                    .expiringAt(value.expiresAtMillis())
-                            : KeyResult.written(key, null);
+            case WriteOutcome.Written _ when action instanceof KeyWrite.UpdateMap ->
+                    KeyResult.written(key, null);
+            case WriteOutcome.Written written -> {
+                meter.recordSiblings(key, written.siblingCount());
+                yield new KeyResult(
+                        204,
+                        key,
+                        ContextTokens.encode(key, written.context(), written.latestWriteMillis()),
+                        null,
+                        null,
+                        action.expiresAtMillis(),
+                        written);
+            }
+            case WriteOutcome.NotTouched(ReadOutcome.Read read) ->
+                    read.siblings().isAbsent()
+                            ? result(key, read)
+                            : KeyResult.failed(
+                                    key,
+                                    Problem.of(
+                                            ProblemCode.CONFLICT,
+                                            "'"
+                                                    + key
+                                                    + (read.siblings().hasMapEntries()
+                                                            ? "' is a map: set its expiry with an update"
+                                                            : "' has siblings: read, merge, and write with the context and the expiry")));
             case WriteOutcome.Rejected rejected ->
                     KeyResult.failed(key, FailureMapper.problem(key, rejected.reason(), action));
             case Failure failure -> {

@@ -2,6 +2,7 @@ package coterie.http.keys;
 
 import coterie.http.edge.Problem;
 import coterie.http.edge.Subrequests;
+import coterie.replication.api.WriteOutcome;
 import coterie.ring.Key;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param context the token for the client's next write, or null
  * @param siblings the values that a read found, or null
  * @param expiresAtMillis when the written value expires, or {@link Value#NEVER}
+ * @param written the outcome of a put, delete or touch of an ordinary key, or null
  */
 record KeyResult(
         int status,
@@ -21,7 +23,8 @@ record KeyResult(
         @Nullable String context,
         @Nullable Siblings siblings,
         @Nullable Problem problem,
-        long expiresAtMillis)
+        long expiresAtMillis,
+        WriteOutcome.@Nullable Written written)
         implements Subrequests.Result {
     KeyResult(
             int status,
@@ -29,11 +32,11 @@ record KeyResult(
             @Nullable String context,
             @Nullable Siblings siblings,
             @Nullable Problem problem) {
-        this(status, key, context, siblings, problem, Value.NEVER);
+        this(status, key, context, siblings, problem, Value.NEVER, null);
     }
 
     KeyResult expiringAt(long millis) {
-        return new KeyResult(status, key, context, siblings, problem, millis);
+        return new KeyResult(status, key, context, siblings, problem, millis, written);
     }
 
     static KeyResult written(Key key, @Nullable String context) {

@@ -7,7 +7,6 @@ import coterie.http.edge.HttpExchange;
 import coterie.http.edge.KeyPath;
 import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;
-import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.api.Failure;
@@ -18,28 +17,17 @@ import coterie.replication.membership.ClusterView;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
-import coterie.storage.Change;
-import coterie.storage.version.Content;
-import coterie.storage.version.Value;
 import io.vertx.core.http.HttpHeaders;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Handles {@code /v1/kv/{bucket}/{key}}: reads, writes and deletes of ordinary keys. */
 public final class KeyRoutes {
 
     private static final Set<String> READ_PARAMETERS = Set.of("replica", Watches.WAIT);
-
-    /**
-     * A touch (PATCH) rewrites a value with a new expiry, so concurrent touches can reach the
-     * sibling limit. A retry reads the key again, and its new context replaces those siblings.
-     */
-    private static final int MAX_TOUCH_ATTEMPTS = 32;
 
     private final KeyOperations keyOperations;
     private final ClusterView cluster;
@@ -220,116 +208,21 @@ public final class KeyRoutes {
                                 update -> write(exchange, key, update, context, options, body)));
     }
 
-    /** Changes a value's expiry, by reading the value and writing it with the read's context. */
+    /** Changes a value's expiry. */
     public void touch(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
         target.parseAllowedParameters(Set.of());
-        RequestHeaders readOptions =
-                keyOperations.parseOptions(exchange, key.bucket(), RequestKind.READ);
-        RequestHeaders writeOptions =
+        // Unlike other writes, a touch rejects an invalid R.
+        var _ = keyOperations.parseOptions(exchange, key.bucket(), RequestKind.READ);
+        RequestHeaders options =
                 keyOperations.parseOptions(exchange, key.bucket(), RequestKind.WRITE);
         rejectConditions(exchange);
-        ContextTokens.ClientContext context = decodeContext(key, readOptions);
-        long expiresAt = Expiry.ofTouch(exchange.headers()).resolve(cluster, key.bucket());
-        LongConsumer start =
-                timeoutNanos ->
-                        attemptTouch(
-                                exchange,
-                                new Touch(
-                                        key,
-                                        context,
-                                        readOptions,
-                                        writeOptions,
-                                        expiresAt,
-                                        System.nanoTime() + timeoutNanos),
-                                1);
+        ContextTokens.ClientContext context = decodeContext(key, options);
+        KeyWrite touch =
+                new KeyWrite.Touch(
+                        Expiry.ofTouch(exchange.headers()).resolve(cluster, key.bucket()));
         Expiry.requireEmptyBodyThenRun(
-                exchange, () -> admission.admit(exchange, readOptions.timeoutNanos(), null, start));
-    }
-
-    private record Touch(
-            Key key,
-            ContextTokens.@Nullable ClientContext context,
-            RequestHeaders readOptions,
-            RequestHeaders writeOptions,
-            long expiresAt,
-            long deadlineNanos) {
-        long remainingNanos() {
-            return Math.max(1, deadlineNanos - System.nanoTime());
-        }
-    }
-
-    private void attemptTouch(HttpExchange exchange, Touch touch, int attempts) {
-        keyOperations.get(
-                touch.key(),
-                touch.context(),
-                touch.readOptions(),
-                touch.remainingNanos(),
-                null,
-                outcome ->
-                        exchange.runOnEventLoop(() -> {
-                            if (outcome instanceof ReadOutcome.Read found
-                                    && !found.siblings().isAbsent()) {
-                                rewriteWithNewExpiry(exchange, touch, found, attempts);
-                            } else {
-                                respond(exchange, touch.key(), touch.readOptions(), outcome);
-                            }
-                        }));
-    }
-
-    private void rewriteWithNewExpiry(
-            HttpExchange exchange, Touch touch, ReadOutcome.Read found, int attempts) {
-        Key key = touch.key();
-        RequestHeaders options = touch.writeOptions();
-        if (found.siblings().hasMapEntries()) {
-            throw new RequestRejectedException(
-                    Problem.of(
-                            ProblemCode.CONFLICT,
-                            "'" + key + "' is a map, and maps cannot expire"));
-        }
-        // Deduplicates, because a read returns identical siblings separately if they have no
-        // expiry.
-        List<Value> values =
-                found.siblings().values().stream()
-                        .map(sibling ->
-                                sibling.value() instanceof Content content
-                                        ? content.expiringAt(touch.expiresAt())
-                                        : sibling.value())
-                        .distinct()
-                        .toList();
-        if (values.size() > 1) {
-            throw new RequestRejectedException(
-                    Problem.of(
-                            ProblemCode.CONFLICT,
-                            "'"
-                                    + key
-                                    + "' has siblings: read, merge, and write with the context and the expiry"));
-        }
-        KeyWrite action = new KeyWrite.Store(values.getFirst());
-        keyOperations.put(
-                key,
-                action,
-                new ContextTokens.ClientContext(
-                        found.siblings().context(), found.latestWriteMillis()),
-                options,
-                touch.remainingNanos(),
-                exchange.telemetry().startTrace(key, options.n(), options.kind(), false),
-                outcome ->
-                        exchange.runOnEventLoop(() -> {
-                            if (exceedsSiblingLimit(outcome)
-                                    && attempts < MAX_TOUCH_ATTEMPTS
-                                    && !exchange.isDone()) {
-                                attemptTouch(exchange, touch, attempts + 1);
-                            } else {
-                                respond(exchange, key, action, options, outcome);
-                            }
-                        }));
-    }
-
-    private static boolean exceedsSiblingLimit(WriteOutcome outcome) {
-        return outcome instanceof WriteOutcome.Rejected rejected
-                && (rejected.reason() instanceof Change.TooManySiblings
-                        || rejected.reason() instanceof Change.SiblingsTooLarge);
+                exchange, () -> write(exchange, key, touch, context, options, null));
     }
 
     public void delete(HttpExchange exchange, RequestTarget target) {
@@ -384,10 +277,17 @@ public final class KeyRoutes {
                 exchange.header(RequestHeaders.CONTEXT, result.context());
             }
             ReadResponseWriter.addReceiptHeaders(exchange, written.receipt());
-            if (action instanceof KeyWrite.Store(Value value)) {
-                Expiry.addResponseHeader(exchange, value);
+            Expiry.addResponseHeader(exchange, result.expiresAtMillis());
+            if (written.siblingCount() > 0) {
+                exchange.header(RequestHeaders.SIBLINGS, Integer.toString(written.siblingCount()));
+            }
+            if (written.isPartial()) {
+                exchange.header(RequestHeaders.PARTIAL, "true");
             }
             exchange.end(204);
+        } else if (outcome instanceof WriteOutcome.NotTouched(ReadOutcome.Read read)
+                && read.siblings().isAbsent()) {
+            respond(exchange, key, options, read);
         } else {
             exchange.sendProblem(Objects.requireNonNull(result.problem()));
         }

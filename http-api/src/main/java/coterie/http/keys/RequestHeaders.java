@@ -24,13 +24,18 @@ import org.jspecify.annotations.Nullable;
  * @param kind the requested kind of quorum, or null for the bucket's
  * @param context the opaque context, or null
  * @param timeoutNanos the time after which the request fails
+ * @param precedingR the R of the read that a write may need, or null for the bucket's
+ * @param overwrite whether a put without a context replaces the values, or null for the bucket's
+ *     choice
  */
 public record RequestHeaders(
         @Nullable Integer n,
         @Nullable ReplicaCount requiredReplicas,
         Quorum.@Nullable Kind kind,
         @Nullable String context,
-        long timeoutNanos) {
+        long timeoutNanos,
+        @Nullable ReplicaCount precedingR,
+        @Nullable Boolean overwrite) {
 
     public static final CharSequence N = HttpHeaders.createOptimized("Coterie-N");
     public static final CharSequence R = HttpHeaders.createOptimized("Coterie-R");
@@ -40,6 +45,50 @@ public record RequestHeaders(
     public static final CharSequence CONSISTENCY =
             HttpHeaders.createOptimized("Coterie-Consistency");
     public static final CharSequence SESSION = HttpHeaders.createOptimized("Coterie-Session");
+    public static final CharSequence OVERWRITE = HttpHeaders.createOptimized("Coterie-Overwrite");
+    public static final CharSequence SIBLINGS = HttpHeaders.createOptimized("Coterie-Siblings");
+    public static final CharSequence PARTIAL = HttpHeaders.createOptimized("Coterie-Partial");
+
+    RequestHeaders(
+            @Nullable Integer n,
+            @Nullable ReplicaCount requiredReplicas,
+            Quorum.@Nullable Kind kind,
+            @Nullable String context,
+            long timeoutNanos) {
+        this(n, requiredReplicas, kind, context, timeoutNanos, null, null);
+    }
+
+    /**
+     * Adds the options of a write that may read first. An invalid R is ignored, as released clients
+     * expect.
+     */
+    RequestHeaders withWriteOptions(MultiMap headers) {
+        String text = HeaderValues.singleValue(headers, OVERWRITE);
+        if (text != null && !text.equalsIgnoreCase("true") && !text.equalsIgnoreCase("false")) {
+            throw HeaderValues.invalidValue(OVERWRITE, text, "true or false");
+        }
+        ReplicaCount r;
+        try {
+            r = parseReplicaCount(R, headers.get(R));
+        } catch (RequestRejectedException _) {
+            r = null;
+        }
+        return new RequestHeaders(
+                n,
+                requiredReplicas,
+                kind,
+                context,
+                timeoutNanos,
+                r,
+                text == null ? null : Boolean.valueOf(text));
+    }
+
+    RequestHeaders withOverwrite(@Nullable Boolean replaces) {
+        return replaces == null
+                ? this
+                : new RequestHeaders(
+                        n, requiredReplicas, kind, context, timeoutNanos, precedingR, replaces);
+    }
 
     /**
      * Parses and validates the headers.

@@ -8,12 +8,10 @@ import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.TransactionRequest;
-import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.LeaseMetadata;
 import coterie.replication.strong.register.Version;
 import coterie.ring.Epoch;
-import coterie.storage.Change;
 import coterie.storage.version.Content;
 import coterie.storage.version.Value;
 import java.time.Instant;
@@ -185,17 +183,5 @@ class ExpiryRoutesTest {
                 .extracting(result -> result.path("status").intValue())
                 .containsExactly(204, 400, 400, 200);
         assertThat(results.findValuesAsText("expiresAt")).containsExactly(IN_A_MINUTE, IN_A_MINUTE);
-    }
-
-    @Test
-    void touchRetriesWhenSiblingLimitIsReached() {
-        upgradeCluster();
-        api.put("/v1/kv/b/k", "v", TTL);
-        for (Change.WriteRejection rejection :
-                List.of(new Change.TooManySiblings(4), new Change.SiblingsTooLarge(9))) {
-            api.store.nextWrite = new WriteOutcome.Rejected(rejection);
-            assertThat(api.request("PATCH", "/v1/kv/b/k", TTL).status()).isEqualTo(204);
-        }
-        assertThat(api.store.readCount()).isEqualTo(4);
     }
 }

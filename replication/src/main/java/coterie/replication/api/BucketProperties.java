@@ -125,17 +125,47 @@ public record BucketProperties(
     /** Returns a copy with this change feed retention and id, where 0 ms means no feed. */
     public BucketProperties withFeed(long millis, long id) {
         return new BucketProperties(
-                n, r, w, kind, conflict, earlierN, ttlMillis, millis, millis == 0 ? 0 : id, 0, overwrite);
+                n,
+                r,
+                w,
+                kind,
+                conflict,
+                earlierN,
+                ttlMillis,
+                millis,
+                millis == 0 ? 0 : id,
+                0,
+                overwrite);
     }
 
     public BucketProperties withOldestCursor(long millis) {
         return new BucketProperties(
-                n, r, w, kind, conflict, earlierN, ttlMillis, changesMillis, feedId, millis, overwrite);
+                n,
+                r,
+                w,
+                kind,
+                conflict,
+                earlierN,
+                ttlMillis,
+                changesMillis,
+                feedId,
+                millis,
+                overwrite);
     }
 
     public BucketProperties withOverwrite(boolean isOn) {
         return new BucketProperties(
-                n, r, w, kind, conflict, earlierN, ttlMillis, changesMillis, feedId, oldestCursorMillis, isOn);
+                n,
+                r,
+                w,
+                kind,
+                conflict,
+                earlierN,
+                ttlMillis,
+                changesMillis,
+                feedId,
+                oldestCursorMillis,
+                isOn);
     }
 
     /** The timestamp of the oldest feed cursor that is still valid at the given cluster time. */

@@ -1,6 +1,7 @@
 package coterie.replication.api;
 
 import coterie.storage.map.MapUpdate;
+import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 
@@ -15,7 +16,20 @@ public sealed interface KeyWrite {
     /** Changes some fields of a map. */
     record UpdateMap(MapUpdate update) implements KeyWrite {}
 
+    /**
+     * Changes only the expiry of the key's value. The receiving node turns it into a {@link
+     * StoreTouched}.
+     */
+    record Touch(long expiresAtMillis) implements KeyWrite {}
+
+    /** Stores the siblings that a touch has read and changed. Requires cluster version 0.5. */
+    record StoreTouched(Siblings siblings) implements KeyWrite {}
+
     default boolean isDelete() {
         return this instanceof Store(Tombstone _);
+    }
+
+    default long expiresAtMillis() {
+        return this instanceof Store(Value value) ? value.expiresAtMillis() : Value.NEVER;
     }
 }

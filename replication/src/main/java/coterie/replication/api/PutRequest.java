@@ -17,6 +17,10 @@ import org.jspecify.annotations.Nullable;
  * @param kind the requested kind of quorum, or null for the bucket's default
  * @param timeoutNanos the timeout, counted from when the node accepts the request
  * @param trace records the request's steps, or null
+ * @param r the R of the read that precedes a touch, or a delete or overwrite without a context;
+ *     null for the bucket's default
+ * @param overwrite whether a put without a context replaces the key's values, or null for the
+ *     bucket's default
  */
 public record PutRequest(
         Key key,
@@ -27,7 +31,23 @@ public record PutRequest(
         @Nullable ReplicaCount w,
         Quorum.@Nullable Kind kind,
         long timeoutNanos,
-        @Nullable RequestTrace trace) {
+        @Nullable RequestTrace trace,
+        @Nullable ReplicaCount r,
+        @Nullable Boolean overwrite) {
+
+    /** Creates a write that leaves R and overwriting to the bucket. */
+    public PutRequest(
+            Key key,
+            KeyWrite action,
+            @Nullable CausalContext context,
+            @Nullable Long latestWriteMillis,
+            @Nullable Integer n,
+            @Nullable ReplicaCount w,
+            Quorum.@Nullable Kind kind,
+            long timeoutNanos,
+            @Nullable RequestTrace trace) {
+        this(key, action, context, latestWriteMillis, n, w, kind, timeoutNanos, trace, null, null);
+    }
 
     /** Creates an untraced put or delete, for a client that has seen no write time. */
     public PutRequest(
@@ -46,28 +66,73 @@ public record PutRequest(
         if (action instanceof KeyWrite.Store(Value value)
                 && value.compressed() instanceof Content content
                 && content.isCompressed()) {
-            KeyWrite store = new KeyWrite.Store(content);
-            return new PutRequest(
-                    key, store, context, latestWriteMillis, n, w, kind, timeoutNanos, trace);
+            return withAction(new KeyWrite.Store(content));
         }
         return this;
     }
 
     public PutRequest withTimeout(long nanos) {
-        return new PutRequest(key, action, context, latestWriteMillis, n, w, kind, nanos, trace);
+        return new PutRequest(
+                key, action, context, latestWriteMillis, n, w, kind, nanos, trace, r, overwrite);
     }
 
     /** Returns a copy with another client context and latest write time. */
     public PutRequest withContext(CausalContext newContext, @Nullable Long millis) {
-        return new PutRequest(key, action, newContext, millis, n, w, kind, timeoutNanos, trace);
+        return new PutRequest(
+                key, action, newContext, millis, n, w, kind, timeoutNanos, trace, r, overwrite);
     }
 
     public PutRequest withLatestWriteMillis(long millis) {
-        return new PutRequest(key, action, context, millis, n, w, kind, timeoutNanos, trace);
+        return new PutRequest(
+                key, action, context, millis, n, w, kind, timeoutNanos, trace, r, overwrite);
     }
 
     public PutRequest withTrace(RequestTrace newTrace) {
         return new PutRequest(
-                key, action, context, latestWriteMillis, n, w, kind, timeoutNanos, newTrace);
+                key,
+                action,
+                context,
+                latestWriteMillis,
+                n,
+                w,
+                kind,
+                timeoutNanos,
+                newTrace,
+                r,
+                overwrite);
+    }
+
+    public PutRequest withAction(KeyWrite newAction) {
+        return new PutRequest(
+                key,
+                newAction,
+                context,
+                latestWriteMillis,
+                n,
+                w,
+                kind,
+                timeoutNanos,
+                trace,
+                r,
+                overwrite);
+    }
+
+    public PutRequest withOverwrite(boolean replaces) {
+        return new PutRequest(
+                key,
+                action,
+                context,
+                latestWriteMillis,
+                n,
+                w,
+                kind,
+                timeoutNanos,
+                trace,
+                r,
+                replaces);
+    }
+
+    public boolean overwrites() {
+        return overwrite != null && overwrite;
     }
 }

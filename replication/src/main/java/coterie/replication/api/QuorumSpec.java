@@ -78,6 +78,27 @@ public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, Replicatio
         return new QuorumSpec(n, count, kind, factors);
     }
 
+    /** A majority read must also find the majority writes that used an earlier n of the bucket. */
+    public QuorumSpec coveringEarlierWrites(BucketProperties bucket, int memberCount) {
+        return !bucket.earlierN().isEmpty()
+                        && n >= Math.min(bucket.n(), memberCount)
+                        && resolve(memberCount).isStrictMajority()
+                ? withEarlierN(bucket.earlierN())
+                : this;
+    }
+
+    /**
+     * The quorum of a read that precedes a write with this quorum.
+     *
+     * @param r null for the bucket's r, or in a session for a majority
+     */
+    public QuorumSpec forPrecedingRead(@Nullable ReplicaCount r, BucketProperties bucket) {
+        ReplicaCount defaultR =
+                kind == Quorum.Kind.SESSION ? ReplicaCount.Symbolic.QUORUM : bucket.r();
+        return new QuorumSpec(
+                n, capAtN(r == null || r.resolve(n) < 1 ? defaultR : r, n), kind, earlierN);
+    }
+
     /**
      * The quorum with which a read writes its result back. Only session requests keep the earlier
      * values of N, so other requests create no replicas beyond the current N.

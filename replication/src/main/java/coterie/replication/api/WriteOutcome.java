@@ -5,7 +5,8 @@ import coterie.storage.version.CausalContext;
 import org.jspecify.annotations.Nullable;
 
 /** The result of a client's write. */
-public sealed interface WriteOutcome permits WriteOutcome.Written, WriteOutcome.Rejected, Failure {
+public sealed interface WriteOutcome
+        permits WriteOutcome.Written, WriteOutcome.Rejected, WriteOutcome.NotTouched, Failure {
 
     /**
      * W replicas have stored the write durably.
@@ -13,16 +14,37 @@ public sealed interface WriteOutcome permits WriteOutcome.Written, WriteOutcome.
      * @param context the context for the client's next write, which covers this write and those
      *     that the client had seen
      * @param latestWriteMillis the write's timestamp in a last-write-wins bucket, otherwise null
+     * @param siblingCount how many siblings a read of the coordinator would return, or 0 if it is
+     *     unknown or a map
+     * @param isPartial whether the read before the write missed its R, so that earlier values may
+     *     survive
      */
-    record Written(CausalContext context, QuorumReceipt receipt, @Nullable Long latestWriteMillis)
+    record Written(
+            CausalContext context,
+            QuorumReceipt receipt,
+            @Nullable Long latestWriteMillis,
+            int siblingCount,
+            boolean isPartial)
             implements WriteOutcome {
+
+        public Written(
+                CausalContext context, QuorumReceipt receipt, @Nullable Long latestWriteMillis) {
+            this(context, receipt, latestWriteMillis, 0, false);
+        }
 
         /** Creates a result without a timestamp, for a bucket that keeps siblings. */
         public Written(CausalContext context, QuorumReceipt receipt) {
             this(context, receipt, null);
         }
+
+        public Written asPartial() {
+            return new Written(context, receipt, latestWriteMillis, siblingCount, true);
+        }
     }
 
     /** The coordinating replica rejected the write. Nothing was changed anywhere. */
     record Rejected(Change.WriteRejection reason) implements WriteOutcome {}
+
+    /** A touch has read no value, several values or a map, and has changed nothing. */
+    record NotTouched(ReadOutcome.Read read) implements WriteOutcome {}
 }

@@ -34,8 +34,11 @@ import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;
 import coterie.storage.HybridClock;
+import coterie.storage.ReplicatedRecord;
+import coterie.storage.TouchWrite;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
 import java.util.List;
 import java.util.function.Consumer;
@@ -131,14 +134,11 @@ public final class Coordinator {
             listener.accept(
                     invalidQuorum(request.n(), request.r(), bucket.r(), bucket, memberCount));
         } else if (checkLease(quorum, listener) && shard.requestLimiter().admitOrReject(listener)) {
-            // A majority read must also find majority writes that used an earlier N of the bucket.
-            boolean includesEarlierN =
-                    !bucket.earlierN().isEmpty()
-                            && request.n() == null
-                            && quorum.resolve(memberCount).isStrictMajority();
             read(
                     request,
-                    includesEarlierN ? quorum.withEarlierN(bucket.earlierN()) : quorum,
+                    request.n() == null
+                            ? quorum.coveringEarlierWrites(bucket, memberCount)
+                            : quorum,
                     withVisibleSiblings(
                             bucket, shard.requestLimiter().releaseOnCompletion(listener)));
         }
@@ -255,10 +255,14 @@ public final class Coordinator {
         } else if (checkLease(quorum, listener) && shard.requestLimiter().admitOrReject(listener)) {
             Consumer<WriteOutcome> trackedListener =
                     shard.requestLimiter().releaseOnCompletion(listener);
-            if (quorum.kind() == Quorum.Kind.SESSION && SessionWrite.needsRead(request, bucket)) {
-                new SessionWrite(this, request, quorum, bucket, trackedListener).start(replica);
+            if (ReadBeforeWrite.isNeeded(request, quorum, bucket)) {
+                new ReadBeforeWrite(this, request, quorum, bucket, trackedListener).start(replica);
             } else {
-                put(request, quorum, trackedListener);
+                // A context says exactly what the write replaces.
+                put(
+                        request.overwrites() ? request.withOverwrite(false) : request,
+                        quorum,
+                        trackedListener);
             }
         }
     }
@@ -294,6 +298,14 @@ public final class Coordinator {
                                 : listener;
                 new WriteOperation(this, request, self, quorum, mayForward, onOutcome).start(value);
             }
+            case KeyWrite.StoreTouched(Siblings siblings) ->
+                    new WriteOperation(this, request, self, quorum, mayForward, listener)
+                            .start(
+                                    new TouchWrite(
+                                            new ReplicatedRecord(
+                                                    siblings, quorum.maxReplicaCount())),
+                                    siblings);
+            case KeyWrite.Touch _ -> throw new IllegalArgumentException("a touch must read first");
         }
     }
 
@@ -390,7 +402,9 @@ public final class Coordinator {
                             request.quorum().count(),
                             request.quorum().kind(),
                             request.timeoutMillis() * 1_000_000L,
-                            request.isTraced() ? new RequestTrace() : null);
+                            request.isTraced() ? new RequestTrace() : null,
+                            null,
+                            request.overwrites());
             Target self = Target.primary(shard.self());
             write(
                     put,
@@ -496,9 +510,7 @@ public final class Coordinator {
         Quorum.Kind kind = listingKind(request.kind(), bucket);
         QuorumSpec quorum =
                 QuorumSpec.ofListing(bucket, request.r() == null ? bucket.r() : request.r(), kind);
-        if (quorum.resolve(shard.placement().listSize(quorum.kind())).isStrictMajority()) {
-            quorum = quorum.withEarlierN(bucket.earlierN());
-        }
+        quorum = quorum.coveringEarlierWrites(bucket, shard.placement().listSize(quorum.kind()));
         OrdinaryKeyRangeSource source =
                 new OrdinaryKeyRangeSource(shard, replica, bucket, quorum, kind);
         if ((!source.needsLease() || checkLease(quorum, listener))

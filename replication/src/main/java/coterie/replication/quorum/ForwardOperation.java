@@ -142,7 +142,7 @@ final class ForwardOperation extends Operation<WriteOutcome>
         // final.
         boolean canCoordinate =
                 !hasEnded()
-                        && request.action() instanceof KeyWrite.Store
+                        && !(request.action() instanceof KeyWrite.UpdateMap)
                         && coordinator.canCoordinateAsFallback(request.key(), quorum);
         if (canCoordinate) {
             endWithoutResult();
@@ -162,7 +162,8 @@ final class ForwardOperation extends Operation<WriteOutcome>
                 request.action(),
                 quorum,
                 remainingMillis(),
-                request.trace() != null);
+                request.trace() != null,
+                request.overwrites());
     }
 
     @Override

@@ -7,11 +7,12 @@ import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReadOutcome;
-import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Target;
 import coterie.storage.Change;
+import coterie.storage.MapWrite;
 import coterie.storage.Merge;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.map.MapUpdate;
@@ -60,10 +61,27 @@ final class MapWritePreparation {
         } else if (update.hasRemovals()
                 || request.context() != null
                 || quorum.kind() == Quorum.Kind.SESSION) {
-            read(siblings -> write(operation -> operation.start(update, siblings)));
+            read(siblings ->
+                    write(operation -> operation.start(toWrite(update, siblings), siblings)));
         } else {
-            newWriteOperation().start(update, Siblings.NONE);
+            newWriteOperation().start(toWrite(update, Siblings.NONE), Siblings.NONE);
         }
+    }
+
+    private MapWrite toWrite(MapUpdate update, Siblings readSiblings) {
+        return new MapWrite(
+                update,
+                readSiblings,
+                request.context(),
+                shard.environment().wallMillis(),
+                quorum.maxReplicaCount(),
+                // The latest possible time, so that a clock jump cannot expire a request id early.
+                update.hasRequestId()
+                        ? shard.clusterClock().upperBoundMillis()
+                        : shard.clusterClock().millis(),
+                shard.rings().metadata().supports(ClusterVersion.V0_4)
+                        ? MapUpdate.MAX_ENTRIES
+                        : MapWrite.NO_BLOCKS);
     }
 
     /**
@@ -98,19 +116,7 @@ final class MapWritePreparation {
     private void read(Consumer<Siblings> onSiblings) {
         BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
         int memberCount = shard.placement().listSize(quorum.kind());
-        ReplicaCount r =
-                quorum.kind() == Quorum.Kind.SESSION ? ReplicaCount.Symbolic.QUORUM : bucket.r();
-        QuorumSpec readQuorum =
-                new QuorumSpec(
-                        quorum.n(),
-                        r.resolve(quorum.n()) > quorum.n() ? ReplicaCount.Symbolic.ALL : r,
-                        quorum.kind(),
-                        quorum.earlierN());
-        // A majority read must also find majority writes that used an earlier N of the bucket.
-        boolean includesEarlierN =
-                !bucket.earlierN().isEmpty()
-                        && quorum.n() >= Math.min(bucket.n(), memberCount)
-                        && readQuorum.resolve(memberCount).isStrictMajority();
+
         coordinator.read(
                 new GetRequest(
                         request.key(),
@@ -120,7 +126,7 @@ final class MapWritePreparation {
                         quorum.kind(),
                         remainingNanos(),
                         request.trace()),
-                includesEarlierN ? readQuorum.withEarlierN(bucket.earlierN()) : readQuorum,
+                quorum.forPrecedingRead(null, bucket).coveringEarlierWrites(bucket, memberCount),
                 outcome -> {
                     switch (outcome) {
                         case ReadOutcome.Read found -> onSiblings.accept(found.siblings());

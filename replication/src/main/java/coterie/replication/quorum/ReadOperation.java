@@ -50,6 +50,7 @@ final class ReadOperation extends Operation<ReadOutcome>
     private Round round;
     private int wantedReplies;
     private Stage stage = Stage.GATHERING;
+    private @Nullable Consumer<Siblings> onQuorumMissed;
 
     private enum Stage {
         GATHERING,
@@ -77,6 +78,17 @@ final class ReadOperation extends Operation<ReadOutcome>
         this.wantedReplies = round.quorum().required();
     }
 
+    /**
+     * Reads the values that a write is about to replace, which need no write-back.
+     *
+     * @param onMissed receives the merge of all replies if they are too few, instead of the
+     *     listener
+     */
+    void startBeforeWrite(Consumer<Siblings> onMissed) {
+        onQuorumMissed = onMissed;
+        start();
+    }
+
     void start() {
         advance();
         if (!hasEnded()) {
@@ -100,7 +112,10 @@ final class ReadOperation extends Operation<ReadOutcome>
             shard().recordEvent(Event.REPLANNED);
             endWithoutResult();
             GetRequest retry = request.withTimeout(remainingNanos());
-            new ReadOperation(shard(), replica, retry, quorum, listener()).start();
+            ReadOperation restarted =
+                    new ReadOperation(shard(), replica, retry, quorum, listener());
+            restarted.onQuorumMissed = onQuorumMissed;
+            restarted.start();
         }
     }
 
@@ -287,7 +302,11 @@ final class ReadOperation extends Operation<ReadOutcome>
             case GATHERING -> {
                 switch (progress()) {
                     case PENDING -> {}
-                    case IMPOSSIBLE -> fail();
+                    case IMPOSSIBLE -> {
+                        if (onQuorumMissed == null || round.awaitedTargets().isEmpty()) {
+                            fail(Event.QUORUM_IMPOSSIBLE);
+                        }
+                    }
                     case MET -> {
                         if (awaitedPrimaries().isEmpty()) {
                             onQuorumMet();
@@ -348,7 +367,7 @@ final class ReadOperation extends Operation<ReadOutcome>
         Siblings merged = replies.merged();
         QuorumReceipt receipt = round.receipt(shard().self(), shard().epoch());
         boolean mustBeMonotonic = round.quorum().isStrictMajority() || dependsOnJoiningNode();
-        if (!mustBeMonotonic || isStoredOnQuorum(merged)) {
+        if (!mustBeMonotonic || onQuorumMissed != null || isStoredOnQuorum(merged)) {
             respondWithSiblings(merged, receipt);
             return;
         }
@@ -396,9 +415,15 @@ final class ReadOperation extends Operation<ReadOutcome>
                 && (hasSingleRing || merged.context().isEmpty());
     }
 
-    private void fail() {
-        shard().recordEvent(Event.QUORUM_IMPOSSIBLE);
-        respond(round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
+    private void fail(Event cause) {
+        if (onQuorumMissed == null) {
+            shard().recordEvent(cause);
+            respond(round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
+        } else {
+            stage = Stage.RESPONDED;
+            endWithoutResult();
+            onQuorumMissed.accept(replies.merged());
+        }
     }
 
     @Override
@@ -409,8 +434,7 @@ final class ReadOperation extends Operation<ReadOutcome>
                 if (progress() == QuorumProgress.MET) {
                     onQuorumMet();
                 } else {
-                    shard().recordEvent(Event.REQUEST_TIMED_OUT);
-                    respond(round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
+                    fail(Event.REQUEST_TIMED_OUT);
                 }
             }
             case WRITING_BACK -> {}
@@ -420,6 +444,9 @@ final class ReadOperation extends Operation<ReadOutcome>
 
     private void respond(ReadOutcome outcome) {
         stage = Stage.RESPONDED;
+        if (onQuorumMissed != null && !hasEnded()) {
+            endWithoutResult(); // the write repairs the replicas
+        }
         listener().accept(outcome);
         repairUnlessAwaitingReplies();
     }

@@ -1,12 +1,12 @@
 package coterie.replication.quorum;
 
+import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.KeyWrite;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.PeerLatencies;
@@ -17,23 +17,19 @@ import coterie.storage.Change;
 import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.HybridClock;
-import coterie.storage.MapWrite;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StoreWriteAsHint;
-import coterie.storage.StoredRecord;
 import coterie.storage.Update;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
-import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
-import coterie.storage.version.EntryCounts;
-import coterie.storage.version.MapPatch;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
-import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -53,22 +49,21 @@ import org.jspecify.annotations.Nullable;
  */
 final class WriteOperation extends ReplicationOperation<WriteOutcome> implements UpdateListener {
 
-    /** A few thousand request ids. See {@link #sparesFallbacks}. */
-    private static final long MAX_ID_BYTES_FOR_SPARE_COPIES = 128 << 10;
-
     private final Coordinator coordinator;
     private final PutRequest request;
     private final Target self;
     private final QuorumSpec quorum;
+    private final boolean isLastWriteWins;
     private final @Nullable WriteRedirect redirect;
     private final List<NodeId> hintedPrimaries = new ArrayList<>(0);
     private Round round;
     private CausalContext responseContext = CausalContext.EMPTY;
-    private @Nullable StoredRecord record;
-    private @Nullable SiblingsDelta delta;
-    private @Nullable MapPatch patch;
+
+    /** Null until the local storage has applied the write. */
+    private @Nullable WritePayload payload;
+
     private @Nullable Long latestMillis;
-    private boolean isLastWriteWins;
+
     private boolean hasResponded;
     private Environment.@Nullable Timer slowDiskTimer;
     private long sentNanos;
@@ -96,30 +91,20 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         this.request = request;
         this.self = self;
         this.quorum = quorum;
+        this.isLastWriteWins =
+                !(request.action() instanceof KeyWrite.UpdateMap)
+                        && shard().rings().bucketProperties(key().bucket()).conflict()
+                                == BucketProperties.Conflict.LAST_WRITE_WINS;
         this.redirect =
                 mayForward ? new WriteRedirect(coordinator, request, quorum, listener) : null;
         this.round = WritePlan.of(shard(), key(), quorum, self);
     }
 
-    /** Starts the update of a map, on a primary. */
-    void start(MapUpdate update, Siblings readSiblings) {
+    /** Starts a touch, or on a primary the update of a map. */
+    void start(Update update, Siblings readSiblings) {
         prepare();
         reserveMemory(readSiblings.heapBytes());
-        store(
-                new MapWrite(
-                        update,
-                        readSiblings,
-                        request.context(),
-                        shard().environment().wallMillis(),
-                        quorum.maxReplicaCount(),
-                        // Uses the latest possible time, so that a clock jump cannot expire a
-                        // request id early.
-                        update.hasRequestId()
-                                ? shard().clusterClock().upperBoundMillis()
-                                : shard().clusterClock().millis(),
-                        shard().rings().metadata().supports(ClusterVersion.V0_4)
-                                ? MapUpdate.MAX_ENTRIES
-                                : MapWrite.NO_BLOCKS));
+        store(update);
     }
 
     private void prepare() {
@@ -137,9 +122,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     void start(Value value) {
         prepare();
         long wallMillis = shard().environment().wallMillis();
-        switch (shard().rings().bucketProperties(key().bucket()).conflict()) {
-            case SIBLINGS -> store(value, request.context(), wallMillis, false);
-            case LAST_WRITE_WINS -> storeLastWriteWins(value, wallMillis);
+        if (isLastWriteWins) {
+            storeLastWriteWins(value, wallMillis);
+        } else {
+            store(value, request.context(), wallMillis);
         }
     }
 
@@ -183,15 +169,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                 latestSibling == null
                         ? minimumMillis
                         : Math.max(
-                                minimumMillis, HybridClock.after(latestSibling.writtenAtMillis())),
-                true);
+                                minimumMillis, HybridClock.after(latestSibling.writtenAtMillis())));
     }
 
-    private void store(
-            Value value,
-            @Nullable CausalContext context,
-            long timestampMillis,
-            boolean lastWriteWins) {
+    private void store(Value value, @Nullable CausalContext context, long timestampMillis) {
         CoordinatedWrite write =
                 new CoordinatedWrite(
                         context,
@@ -199,10 +180,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                         timestampMillis,
                         quorum.maxReplicaCount(),
                         shard().settings().siblingLimits(),
-                        lastWriteWins,
+                        isLastWriteWins,
                         coordinator.prunedEntries().forKey(key()),
-                        shard().clusterClock().millis());
-        isLastWriteWins = lastWriteWins;
+                        shard().clusterClock().millis(),
+                        request.overwrites());
         store(write);
     }
 
@@ -227,7 +208,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     private void onSlowDisk() {
-        if (redirect != null && record == null && hintedPrimaries.isEmpty()) {
+        if (redirect != null && payload == null && hintedPrimaries.isEmpty()) {
             redirect.withdrawLocalWrite(round.primaries());
         }
     }
@@ -280,27 +261,14 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                 request.action() instanceof KeyWrite.UpdateMap
                         ? CausalContext.EMPTY
                         : store.clientContext();
-        record = store.record();
-        patch = shard().rings().metadata().supports(ClusterVersion.V0_4) ? store.patch() : null;
-        Siblings sent = patch == null ? record.siblings() : patch.added();
-        reserveMemory(sent.heapBytes());
-        shard().budget().recordCoordinatedWrite(sent.sizeBytes());
-        if (patch != null) {
-            reserveSharedMemory(key(), record.siblings().heapBytes());
-            if (sparesFallbacks()) {
-                round = WritePlan.ofPrimaries(shard(), key(), quorum, self);
-            }
-        } else if (shard().rings().metadata().supports(ClusterVersion.V0_3)) {
-            delta =
-                    SiblingsDelta.of(
-                            record.siblings(),
-                            sibling ->
-                                    switch (request.action()) {
-                                        case KeyWrite.Store(Value value) ->
-                                                !sibling.value().equals(value);
-                                        case KeyWrite.UpdateMap _ ->
-                                                store.clientContext().covers(sibling.dot());
-                                    });
+        payload = WritePayload.of(store, request.action(), shard().rings().metadata());
+        reserveMemory(payload.sent().heapBytes());
+        shard().budget().recordCoordinatedWrite(payload.sent().sizeBytes());
+        if (payload instanceof WritePayload.Patch) {
+            reserveSharedMemory(key(), store.record().siblings().heapBytes());
+        }
+        if (sparesFallbacks()) {
+            round = WritePlan.ofPrimaries(shard(), key(), quorum, self);
         }
         List<Target> peers = round.awaitedTargets();
         peers.remove(self);
@@ -325,16 +293,16 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     private void send(Target target) {
-        StoredRecord mergedRecord = record;
-        if (mergedRecord != null && !hasEnded()) {
+        if (payload != null && !hasEnded()) {
             round = round.withState(target, ReplicaState.PENDING);
             boolean isOtherPrimary = target.isPrimary() && !target.node().equals(shard().self());
-            if (patch != null && isOtherPrimary) {
-                replicate(target, mergedRecord.toReplicated(), patch);
-            } else if (delta != null && isOtherPrimary) {
-                replicate(target, mergedRecord.toReplicated(), delta);
-            } else {
-                replicate(target, mergedRecord.toReplicated());
+            ReplicatedRecord record = payload.record().toReplicated();
+            switch (payload) {
+                case WritePayload.Patch(_, var patch) when isOtherPrimary ->
+                        replicate(target, record, patch);
+                case WritePayload.Delta(_, var delta) when isOtherPrimary ->
+                        replicate(target, record, delta);
+                case WritePayload _ -> replicate(target, record);
             }
         }
     }
@@ -353,15 +321,8 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         }
     }
 
-    /**
-     * Whether a fallback is used only if W requires it. It would need the whole map with each
-     * update, and the request ids of a busy counter take megabytes.
-     */
     private boolean sparesFallbacks() {
-        return patch != null
-                && record != null
-                && EntryCounts.of(record.siblings().values()).idBytes()
-                        > MAX_ID_BYTES_FOR_SPARE_COPIES;
+        return payload != null && payload.sparesFallbacks();
     }
 
     /** Sends the write to the next fallback for the primary. Returns false if there is none. */
@@ -479,7 +440,21 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             return round.quorumNotMet(Failure.Outcome.UNKNOWN).withExpiredLease(shard().self());
         }
         return new WriteOutcome.Written(
-                responseContext, round.receipt(shard().self(), shard().epoch()), latestMillis);
+                responseContext,
+                round.receipt(shard().self(), shard().epoch()),
+                latestMillis,
+                siblingCount(),
+                false);
+    }
+
+    private int siblingCount() {
+        Siblings siblings = Objects.requireNonNull(payload).record().siblings();
+        if (request.action() instanceof KeyWrite.UpdateMap || siblings.hasMapEntries()) {
+            return 0;
+        }
+        return siblings.values().size() == 1
+                ? 1
+                : siblings.visibleAt(shard().expiryCutoffMillis(), isLastWriteWins).values().size();
     }
 
     @Override
@@ -517,13 +492,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     private void storeHint(NodeId primary) {
-        StoredRecord mergedRecord = record;
-        if (mergedRecord != null
-                && !hintedPrimaries.contains(primary)
-                && !primary.equals(self.node())) {
+        if (payload != null && !hintedPrimaries.contains(primary) && !primary.equals(self.node())) {
             hintedPrimaries.add(primary);
             tracer().recordAction(primary, "hint");
-            coordinator.hintWriter().store(primary, key(), mergedRecord);
+            coordinator.hintWriter().store(primary, key(), payload.record());
         }
     }
 }

@@ -46,7 +46,7 @@ final class WriteRedirect {
 
     /**
      * Whether the write can succeed without this replica. A delete is not redirected, because
-     * without a context it deletes only the values that its coordinator stores.
+     * without a context it also deletes the values that only this replica stores.
      */
     boolean canBypassSlowDisk(Quorum quorum) {
         return !request.action().isDelete() && quorum.required() < quorum.n();
@@ -102,7 +102,7 @@ final class WriteRedirect {
 
     /** If the other replica did not apply the write, retries it on the local storage. */
     private void onOutcome(WriteOutcome outcome, long remainingNanos) {
-        if (outcome instanceof WriteOutcome.Written(_, _, Long millis) && millis != null) {
+        if (outcome instanceof WriteOutcome.Written(_, _, Long millis, _, _) && millis != null) {
             coordinator.clock().recordIssued(millis);
         }
         if (wasNotApplied(outcome)

@@ -285,7 +285,8 @@ final class FaultInjector {
                     write.action(),
                     write.quorum(),
                     write.timeoutMillis(),
-                    write.isTraced());
+                    write.isTraced(),
+                    write.overwrites());
         }
         return message;
     }

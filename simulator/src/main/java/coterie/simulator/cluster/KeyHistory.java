@@ -87,7 +87,8 @@ final class KeyHistory {
                         + " was covered by a context before "
                         + coordinator
                         + " issued it");
-        CausalContext context = update.context();
+        // The context of an overwrite comes from its own read, and not from the client.
+        CausalContext context = update.overwrites() ? null : update.context();
         BitSet superseded;
         BitSet causalPast;
         if (context == null || update.lastWriteWins()) {
@@ -141,7 +142,9 @@ final class KeyHistory {
             return new BitSet();
         }
         BitSet storedWrites = writesCoveredBy(record.siblings().context());
-        if (!(update.value() instanceof Tombstone) && !update.lastWriteWins()) {
+        if (!(update.value() instanceof Tombstone)
+                && !update.lastWriteWins()
+                && !update.overwrites()) {
             BitSet superseded = new BitSet();
             storedWrites.stream().forEach(index -> superseded.or(writes.get(index).causalPast()));
             storedWrites.stream()

@@ -182,6 +182,8 @@ final class ResponseChecker {
                 case WriteOutcome.Written written -> {
                     return checkAcknowledged(written.context(), written.receipt());
                 }
+                case WriteOutcome.NotTouched _ ->
+                        throw new IllegalStateException("these clients send no touches");
                 case WriteOutcome.Rejected rejected -> {
                     violations.require(
                             !(rejected.reason() instanceof Change.UnissuedDot),

@@ -205,7 +205,8 @@ final class ExpiryInterceptor implements Interceptor {
                 write.limits(),
                 write.lastWriteWins(),
                 write.prunedContext(),
-                clusterMillis);
+                clusterMillis,
+                write.overwrites());
     }
 
     private Siblings withTtlFromArrival(Siblings siblings) {

@@ -227,6 +227,7 @@ final class TranscriptFormatter {
         return switch (outcome) {
             case WriteOutcome.Written written ->
                     "Written " + of(written.context()) + of(written.receipt(), "W");
+            case WriteOutcome.NotTouched _ -> "NotTouched";
             case WriteOutcome.Rejected rejected -> "Refused " + rejected.reason();
             case Failure failure -> of(failure);
         };

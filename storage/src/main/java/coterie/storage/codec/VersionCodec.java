@@ -38,6 +38,9 @@ public final class VersionCodec {
     private static final int COMPRESSED = 4;
     private static final int EXPIRING_COMPRESSED = 5;
 
+    /** Precedes the revision and the value of a touched sibling. */
+    private static final int TOUCHED = 6;
+
     private VersionCodec() {}
 
     /** Writes a context. */
@@ -181,7 +184,10 @@ public final class VersionCodec {
 
     /** Reads a value. Its bytes are a copy. */
     public static Value decodeValue(Input in) throws MalformedException {
-        int kind = in.u8();
+        return decodeValue(in.u8(), in);
+    }
+
+    private static Value decodeValue(int kind, Input in) throws MalformedException {
         return switch (kind) {
             case TOMBSTONE -> Tombstone.TOMBSTONE;
             case EXPIRED -> new Tombstone(decodeExpiry(in));
@@ -239,6 +245,10 @@ public final class VersionCodec {
             Sibling sibling = siblings.values().get(i);
             encodeDot(out, sibling.dot(), actors);
             out.u64(sibling.writtenAtMillis());
+            if (sibling.isTouched()) {
+                out.u8(TOUCHED);
+                out.varint(sibling.touchRevision());
+            }
             encode(out, sibling.value());
         }
     }
@@ -254,13 +264,26 @@ public final class VersionCodec {
             if (i > 0 && values[i - 1].dot().compareTo(dot) >= 0) {
                 throw new MalformedException("the siblings are not in order");
             }
-            values[i] = new Sibling(dot, in.u64(), decodeValue(in));
+            values[i] = decodeSibling(dot, in);
         }
         try {
             return Siblings.of(context, List.of(values));
         } catch (IllegalArgumentException e) {
             throw new MalformedException(String.valueOf(e.getMessage()));
         }
+    }
+
+    private static Sibling decodeSibling(Dot dot, Input in) throws MalformedException {
+        long writtenAtMillis = in.u64();
+        int kind = in.u8();
+        if (kind != TOUCHED) {
+            return new Sibling(dot, writtenAtMillis, decodeValue(kind, in));
+        }
+        long revision = in.varint();
+        if (revision < 1) {
+            throw new MalformedException("a touch's revision must be positive, but is " + revision);
+        }
+        return new Sibling(dot, writtenAtMillis, decodeValue(in), revision);
     }
 
     /** Writes which siblings of a delta are omitted. */

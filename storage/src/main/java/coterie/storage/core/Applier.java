@@ -15,6 +15,7 @@ import coterie.storage.RegisterUpdateListener;
 import coterie.storage.Slot;
 import coterie.storage.Stamp;
 import coterie.storage.StoredRecord;
+import coterie.storage.TouchWrite;
 import coterie.storage.Update;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.UpdateOutcome.Cause;
@@ -311,7 +312,9 @@ final class Applier {
     }
 
     private static boolean issuesDots(Update update) {
-        return update instanceof CoordinatedWrite || update instanceof MapWrite;
+        return update instanceof CoordinatedWrite
+                || update instanceof MapWrite
+                || update instanceof TouchWrite;
     }
 
     private @Nullable StagedChange stageUpdate(Slot slot, Update update, ReadView snapshot) {

@@ -41,7 +41,7 @@ final class Murmur3 {
      *
      * <p>A dot is hashed as its actor's incarnation and first counter, and then its own counter. A
      * sibling's dot is followed by 1 for a tombstone, the revision plus 1 for a folded counter
-     * total, and 0 otherwise.
+     * total, and 0 otherwise. A touched sibling adds its revision and its expiry.
      */
     static VersionDigest digest(Key key, Siblings siblings, int replicaCount) {
         if (!(siblings.values() instanceof PackedEntries packed)) {
@@ -82,6 +82,10 @@ final class Murmur3 {
                         dot.counter(),
                         sibling.isTombstone(),
                         sibling.value().revision());
+                if (sibling.isTouched()) {
+                    hash.add(sibling.touchRevision());
+                    hash.add(sibling.value().expiresAtMillis());
+                }
             }
         }
         return hash.finish();

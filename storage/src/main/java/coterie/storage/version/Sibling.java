@@ -1,5 +1,7 @@
 package coterie.storage.version;
 
+import java.util.Comparator;
+
 /**
  * One of the concurrent values of a key.
  *
@@ -8,8 +10,48 @@ package coterie.storage.version;
  *     is informational, except with last-write-wins, where it comes from the {@code HybridClock}
  *     and decides which sibling a read returns
  * @param value the written value
+ * @param touchRevision 0 until a touch changes the value's expiry; see {@link #touched}
  */
-public record Sibling(Dot dot, long writtenAtMillis, Value value) {
+public record Sibling(Dot dot, long writtenAtMillis, Value value, long touchRevision) {
+
+    /** Of two touches of one value, the greater wins. */
+    static final Comparator<Sibling> TOUCH_ORDER =
+            Comparator.comparingLong(Sibling::touchRevision)
+                    .thenComparingLong(sibling -> sibling.value().expiresAtMillis());
+
+    public Sibling(Dot dot, long writtenAtMillis, Value value) {
+        this(dot, writtenAtMillis, value, 0);
+    }
+
+    public boolean isTouched() {
+        return touchRevision > 0;
+    }
+
+    /**
+     * False once the revision might overflow, after the expiry has been removed some 36,000 times.
+     */
+    public boolean canBeTouched() {
+        return value instanceof Content && touchRevision < Long.MAX_VALUE - Value.MAX_EXPIRY_MILLIS;
+    }
+
+    /**
+     * Returns this value with another expiry. It keeps its dot and its time, so that whatever
+     * replaces the value also replaces the touch.
+     *
+     * <p>The revision grows by the milliseconds that the touch adds, and at least by 1. A touch
+     * thus wins over those that it has seen, and of concurrent extensions the longest wins, however
+     * many steps each has taken.
+     */
+    public Sibling touched(long expiresAtMillis) {
+        long addedMillis =
+                Math.min(expiresAtMillis, Value.MAX_EXPIRY_MILLIS)
+                        - Math.min(value.expiresAtMillis(), Value.MAX_EXPIRY_MILLIS);
+        return new Sibling(
+                dot,
+                writtenAtMillis,
+                ((Content) value).expiringAt(expiresAtMillis),
+                touchRevision + Math.max(1, addedMillis));
+    }
 
     public boolean isTombstone() {
         return value instanceof Tombstone;
@@ -17,6 +59,7 @@ public record Sibling(Dot dot, long writtenAtMillis, Value value) {
 
     /** The tombstone that replaces this sibling's value after its expiry. */
     Sibling toExpiredTombstone() {
-        return new Sibling(dot, writtenAtMillis, new Tombstone(value.expiresAtMillis()));
+        return new Sibling(
+                dot, writtenAtMillis, new Tombstone(value.expiresAtMillis()), touchRevision);
     }
 }

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -164,7 +166,7 @@ public final class Siblings {
             if (values.equals(other.values)) {
                 return this;
             }
-            if (!stableValues().equals(other.stableValues())) {
+            if (!stableValues(other).equals(other.stableValues(this))) {
                 throw new DivergedException(this, other);
             }
         }
@@ -188,10 +190,17 @@ public final class Siblings {
 
     /**
      * Excludes expiring values and counter totals, because expiry and counter folding change them
-     * without changing the context.
+     * without changing the context. Also excludes touched values, because a touch's dot may have
+     * been pruned.
      */
-    private List<Sibling> stableValues() {
+    private List<Sibling> stableValues(Siblings other) {
+        List<Dot> touched =
+                dotsOf(
+                        Stream.concat(values.stream(), other.values.stream())
+                                .filter(Sibling::isTouched)
+                                .toList());
         return values.stream()
+                .filter(sibling -> !touched.contains(sibling.dot()))
                 .filter(sibling ->
                         !sibling.value().isExpiredAt(Value.MAX_EXPIRY_MILLIS)
                                 && !sibling.value().isCounterTotal())
@@ -199,12 +208,16 @@ public final class Siblings {
     }
 
     /**
-     * The tombstone of an expired value wins over that value, and a folded total wins over its
-     * earlier revisions.
+     * The tombstone of an expired value wins over that value, and a touched value or a folded total
+     * wins over its earlier revisions.
      */
     private Sibling mergeSameDot(Sibling sibling, Sibling otherSibling, Siblings other) {
         if (Objects.equals(sibling, otherSibling)) { // usually the same object
             return sibling;
+        }
+        int touchOrder = Sibling.TOUCH_ORDER.compare(sibling, otherSibling);
+        if (touchOrder != 0 && (sibling.isTouched() || otherSibling.isTouched())) {
+            return touchOrder > 0 ? sibling : otherSibling;
         }
         if (sibling.value().revision() != otherSibling.value().revision()) {
             return sibling.value().revision() > otherSibling.value().revision()
@@ -343,11 +356,11 @@ public final class Siblings {
     }
 
     /**
-     * Concurrent updates of a value's expiry time leave equal siblings. A reader sees only the one
-     * that expires last.
+     * Repeated writes of an expiring value leave equal siblings. A reader sees only the one that
+     * expires last.
      */
     private Siblings withoutExpiringDuplicates() {
-        return values.size() < 2 || nextExpiryMillis() == Value.NEVER
+        return values.size() < 2 || isLargeMap() || values.stream().noneMatch(Siblings::mayBeHidden)
                 ? this
                 : new Siblings(
                         context,
@@ -356,14 +369,69 @@ public final class Siblings {
                                 .toList());
     }
 
+    private static boolean mayBeHidden(Sibling sibling) {
+        return !sibling.isTombstone() && (sibling.value().hasExpiry() || sibling.isTouched());
+    }
+
     private boolean hasLongerLivedDuplicate(Sibling sibling) {
-        return sibling.value() instanceof Content content
-                && content.hasExpiry()
+        return mayBeHidden(sibling)
                 && values.stream()
                         .anyMatch(other ->
                                 BY_EXPIRY.compare(other, sibling) > 0
-                                        && content.expiringAt(other.value().expiresAtMillis())
-                                                .equals(other.value()));
+                                        && hasContent(sibling, other.value()));
+    }
+
+    /** Ignores the expiry times. */
+    private static boolean hasContent(Sibling sibling, Value value) {
+        return sibling.value() instanceof Content content
+                && content.expiringAt(value.expiresAtMillis()).equals(value);
+    }
+
+    /**
+     * Removes the copies of a value that no reader would see once it is written again, and keeps
+     * the context.
+     */
+    public Siblings withoutCopiesHiddenBy(Value value) {
+        if (nextExpiryMillis() == Value.NEVER) {
+            return this;
+        }
+        Predicate<Sibling> isHidden =
+                sibling ->
+                        sibling.value().hasExpiry()
+                                && hasContent(sibling, value)
+                                && (sibling.value().expiresAtMillis() <= value.expiresAtMillis()
+                                        || hasLongerLivedDuplicate(sibling));
+        return new Siblings(context, values.stream().filter(isHidden.negate()).toList());
+    }
+
+    /**
+     * Returns the content that all siblings have, with this expiry. Returns null for a map, or if
+     * there is none.
+     */
+    public @Nullable Content onlyContent(long expiresAtMillis) {
+        return !values.isEmpty()
+                        && values.getFirst().value() instanceof Content first
+                        && !first.isMapEntry()
+                        && values.stream().allMatch(sibling -> hasContent(sibling, first))
+                ? first.expiringAt(expiresAtMillis)
+                : null;
+    }
+
+    /**
+     * Gives a new expiry to each unexpired sibling with this content. Returns null if one of them
+     * {@linkplain Sibling#canBeTouched cannot be touched}.
+     */
+    public @Nullable Siblings touched(Content withNewExpiry, long nowMillis) {
+        List<Sibling> touched = new ArrayList<>();
+        for (Sibling sibling : values) {
+            boolean isTouched =
+                    hasContent(sibling, withNewExpiry) && !sibling.value().isExpiredAt(nowMillis);
+            if (isTouched && !sibling.canBeTouched()) {
+                return null;
+            }
+            touched.add(isTouched ? sibling.touched(withNewExpiry.expiresAtMillis()) : sibling);
+        }
+        return new Siblings(context, List.copyOf(touched));
     }
 
     /**

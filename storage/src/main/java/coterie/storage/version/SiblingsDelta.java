@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Siblings without the values that the receiver is expected to have. A dot is never issued twice,
- * so it identifies a value, except for a counter's total, which is never omitted.
+ * so it identifies a value, except for a counter's total and a touched value, which are never
+ * omitted.
  *
  * @param partialSiblings all siblings and their context, with an empty placeholder for each omitted
  *     value. It must never be stored or merged
@@ -43,6 +44,7 @@ public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) implements
         for (int i = 0; i < partialSiblings.size(); i++) {
             Sibling sibling = partialSiblings.get(i);
             if (!sibling.isTombstone()
+                    && !sibling.isTouched()
                     && !sibling.value().isCounterTotal()
                     && isKnown.test(sibling)) {
                 omittedBytes += sibling.value().sizeBytes();

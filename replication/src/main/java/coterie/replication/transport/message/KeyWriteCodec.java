@@ -8,6 +8,7 @@ import coterie.storage.codec.VersionCodec;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapUpdateCodec;
 import coterie.storage.version.Content;
+import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
 
 /** Encodes and decodes the action of a forwarded write, in the layout of a value. */
@@ -15,6 +16,8 @@ final class KeyWriteCodec {
 
     /** The content type that marks a map update on the wire. No client can send it. */
     private static final String MAP_UPDATE_TYPE = "\0update";
+
+    private static final String TOUCH_TYPE = "\0touch";
 
     private KeyWriteCodec() {}
 
@@ -25,11 +28,23 @@ final class KeyWriteCodec {
                     case KeyWrite.Store(Value value) -> value;
                     case KeyWrite.UpdateMap(MapUpdate update) ->
                             new Content(MAP_UPDATE_TYPE, MapUpdateCodec.encode(update));
+                    case KeyWrite.StoreTouched(Siblings siblings) -> {
+                        Output bytes = new Output();
+                        VersionCodec.encode(bytes, siblings);
+                        yield new Content(TOUCH_TYPE, bytes.toBytes());
+                    }
+                    case KeyWrite.Touch _ ->
+                            throw new IllegalArgumentException(
+                                    "a touch is forwarded only after its read");
                 });
     }
 
     static KeyWrite decode(Input in) throws MalformedException {
         Value value = VersionCodec.decodeValue(in);
+        if (value instanceof Content content && content.contentType().equals(TOUCH_TYPE)) {
+            return new KeyWrite.StoreTouched(
+                    VersionCodec.decodeSiblings(new Input(content.bytes())));
+        }
         return value instanceof Content content && content.contentType().equals(MAP_UPDATE_TYPE)
                 ? new KeyWrite.UpdateMap(MapUpdateCodec.decode(content.bytes()))
                 : new KeyWrite.Store(value);

@@ -60,7 +60,10 @@ final class OutcomeCodec {
                 }
                 VersionCodec.encode(out, written.context());
                 encode(written.receipt(), out);
+                out.varint(written.siblingCount());
             }
+            case WriteOutcome.NotTouched _ ->
+                    throw new IllegalArgumentException("a touch is forwarded only after its read");
             case WriteOutcome.Rejected rejected -> encode(rejected.reason(), out);
             case Failure failure -> encode(failure, out);
         }
@@ -179,7 +182,9 @@ final class OutcomeCodec {
     private static WriteOutcome readWritten(@Nullable Long latestMillis, Input in)
             throws MalformedException {
         CausalContext context = VersionCodec.decodeContext(in);
-        return new WriteOutcome.Written(context, readReceipt(in), latestMillis);
+        QuorumReceipt receipt = readReceipt(in);
+        int siblingCount = in.remaining() == 0 ? 0 : Math.clamp(in.varint(), 0, Integer.MAX_VALUE);
+        return new WriteOutcome.Written(context, receipt, latestMillis, siblingCount, false);
     }
 
     private static QuorumReceipt readReceipt(Input in) throws MalformedException {

@@ -242,7 +242,8 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             KeyWrite action,
             QuorumSpec quorum,
             int timeoutMillis,
-            boolean isTraced)
+            boolean isTraced,
+            boolean overwrites)
             implements WriteRequest<PeerReply.ForwardReply> {
 
         static final int KIND = 0x03;
@@ -252,6 +253,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         private static final int SESSION = 8;
         private static final int TRACED = 16;
         private static final int LOCAL = 32;
+        private static final int OVERWRITES = 64;
 
         /** Creates an untraced write of a value, without a timestamp from the client. */
         public ForwardWrite(
@@ -271,6 +273,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                     new KeyWrite.Store(value),
                     quorum,
                     timeoutMillis,
+                    false,
                     false);
         }
 
@@ -293,7 +296,8 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                             | (latestMillis != null ? WITH_TIMESTAMP : 0)
                             | (quorum.kind() == Quorum.Kind.SESSION ? SESSION : 0)
                             | (quorum.kind() == Quorum.Kind.LOCAL ? LOCAL : 0)
-                            | (isTraced ? TRACED : 0));
+                            | (isTraced ? TRACED : 0)
+                            | (overwrites ? OVERWRITES : 0));
             out.u8(quorum.n());
             MessageFields.putQuorumSize(out, quorum.count());
             out.u32(timeoutMillis);
@@ -339,7 +343,8 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                     action,
                     quorum,
                     timeoutMillis,
-                    (flags & TRACED) != 0);
+                    (flags & TRACED) != 0,
+                    (flags & OVERWRITES) != 0);
         }
     }
 }

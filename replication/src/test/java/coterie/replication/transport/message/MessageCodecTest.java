@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.replication.api.WriteOutcome;
 import coterie.replication.transport.message.PeerRequest.ReadRange;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
 import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
@@ -171,6 +172,12 @@ class MessageCodecTest {
                             continue; // this prefix is a complete message of version 0.2.0
                         }
                         byte[] truncated = Arrays.copyOf(bytes, length);
+                        if (message instanceof PeerReply.ForwardReply(_, _, WriteOutcome.Written _)
+                                && length == bytes.length - 1) {
+                            // Version 0.4.0 sends no sibling count.
+                            assertThat(decodeKnown(truncated)).isEqualTo(message);
+                            continue;
+                        }
                         assertThatThrownBy(() -> decode(truncated))
                                 .isInstanceOf(MalformedException.class);
                     }

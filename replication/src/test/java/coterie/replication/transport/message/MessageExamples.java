@@ -198,6 +198,7 @@ final class MessageExamples {
                             new KeyWrite.Store(VALUES.generate(random)),
                             quorumSpec(replicaCount, random),
                             timeoutMillis,
+                            random.nextBoolean(),
                             random.nextBoolean());
             default ->
                     new PeerRequest.ListKeys(

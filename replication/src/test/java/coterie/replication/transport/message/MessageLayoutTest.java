@@ -181,6 +181,7 @@ class MessageLayoutTest {
                         KeyWrite.Store.DELETE,
                         new QuorumSpec(3, new ReplicaCount.Exactly(2), Quorum.Kind.STRICT),
                         2_000,
+                        false,
                         false),
                 "03"
                         + HEADER
@@ -453,12 +454,15 @@ class MessageLayoutTest {
                         + "0000000000000005"
                         + "02"
                         + "00026e31"
-                        + "01026e32026e31");
+                        + "01026e32026e31"
+                        + "00");
         assertLayout(
                 new WriteOutcome.Written(
                         CONTEXT,
                         new QuorumReceipt(List.of(Target.primary(N1)), 1, N1, EPOCH),
-                        1_000L),
+                        1_000L,
+                        3,
+                        false),
                 "0a"
                         + "00000000000003e8"
                         + CONTEXT_BYTES
@@ -466,7 +470,8 @@ class MessageLayoutTest {
                         + "026e31"
                         + "0000000000000005"
                         + "01"
-                        + "00026e31");
+                        + "00026e31"
+                        + "03");
         assertLayout(new WriteOutcome.Rejected(new Change.TooManySiblings(100)), "01" + "00000064");
         assertLayout(
                 new WriteOutcome.Rejected(new Change.SiblingsTooLarge(1L << 33)),
@@ -538,6 +543,7 @@ class MessageLayoutTest {
                         new KeyWrite.UpdateMap(update),
                         quorum,
                         2_000,
+                        false,
                         false),
                 "03" + HEADER + KEY_BYTES + "000302" + "000007d0" + "01" + contentType + content);
     }

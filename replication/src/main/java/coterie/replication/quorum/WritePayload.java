@@ -1,0 +1,61 @@
+package coterie.replication.quorum;
+
+import coterie.replication.api.KeyWrite;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.storage.Change;
+import coterie.storage.StoredRecord;
+import coterie.storage.version.EntryCounts;
+import coterie.storage.version.MapPatch;
+import coterie.storage.version.Siblings;
+import coterie.storage.version.SiblingsDelta;
+import coterie.storage.version.Value;
+
+/** The form in which a write goes to the other primaries. Fallbacks always get the whole record. */
+sealed interface WritePayload {
+
+    /** A few thousand request ids. See {@link #sparesFallbacks}. */
+    long MAX_ID_BYTES_FOR_SPARE_COPIES = 128 << 10;
+
+    StoredRecord record();
+
+    record Whole(StoredRecord record) implements WritePayload {}
+
+    /** The record without the values that the key had before. */
+    record Delta(StoredRecord record, SiblingsDelta delta) implements WritePayload {}
+
+    /** The changes to a large map. */
+    record Patch(StoredRecord record, MapPatch patch) implements WritePayload {}
+
+    /** Chooses the smallest form that all members understand. */
+    static WritePayload of(Change.Store store, KeyWrite action, ClusterMetadata metadata) {
+        if (store.patch() != null && metadata.supports(ClusterVersion.V0_4)) {
+            return new Patch(store.record(), store.patch());
+        }
+        SiblingsDelta delta =
+                metadata.supports(ClusterVersion.V0_3)
+                        ? SiblingsDelta.of(
+                                store.record().siblings(),
+                                sibling ->
+                                        action instanceof KeyWrite.Store(Value value)
+                                                ? !sibling.value().equals(value)
+                                                : store.clientContext().covers(sibling.dot()))
+                        : null;
+        return delta == null ? new Whole(store.record()) : new Delta(store.record(), delta);
+    }
+
+    /** The siblings that count against the limits of memory and bandwidth. */
+    default Siblings sent() {
+        return this instanceof Patch(_, MapPatch patch) ? patch.added() : record().siblings();
+    }
+
+    /**
+     * Whether a fallback is used only if W requires it. It would need the whole map with each
+     * update, and the request ids of a busy counter take megabytes.
+     */
+    default boolean sparesFallbacks() {
+        return this instanceof Patch
+                && EntryCounts.of(record().siblings().values()).idBytes()
+                        > MAX_ID_BYTES_FOR_SPARE_COPIES;
+    }
+}

@@ -1,0 +1,133 @@
+package coterie.replication.quorum;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.ShardFixture;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.KeyWrite;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.WriteRequest;
+import coterie.ring.Key;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
+import coterie.storage.version.Sibling;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Deletes, overwrites and touches through n1, which has missed the value that n2 and n3 store. */
+class ReadBeforeWriteTest {
+
+    private static final Key KEY = Key.of("b", new byte[] {'k'});
+    private static final Content OLD = new Content("a/b", new byte[] {1});
+    private static final Content NEW = new Content("a/b", new byte[] {2});
+
+    private final ScriptedCluster cluster = new ScriptedCluster(3, 4);
+
+    @BeforeEach
+    void storeOldValue() {
+        cluster.advanceMillis(10_000);
+        List.of("n2", "n3")
+                .forEach(node ->
+                        cluster.store(node, KEY, ShardFixture.siblingsWithCounter(1, OLD), 3));
+    }
+
+    private static PutRequest put(Value value) {
+        return new PutRequest(
+                KEY, value, null, null, ReplicaCount.Symbolic.ONE, null, 1_000_000_000L);
+    }
+
+    private WriteOutcome.Written write(PutRequest request) {
+        List<WriteOutcome> outcomes = new ArrayList<>();
+        cluster.node("n1").ordinaryKeys().put(request, outcomes::add);
+        cluster.advanceMillis(1_100);
+        assertThat(outcomes).singleElement().isInstanceOf(WriteOutcome.Written.class);
+        return (WriteOutcome.Written) outcomes.getFirst();
+    }
+
+    private List<Value> storedValues() {
+        return cluster.readLocal("n2", KEY).siblings().values().stream()
+                .map(Sibling::value)
+                .toList();
+    }
+
+    @Test
+    void deleteRemovesWhatItsCoordinatorLacksWithOneRead() {
+        assertThat(write(put(Tombstone.TOMBSTONE)).isPartial()).isFalse();
+
+        assertThat(storedValues()).containsExactly(Tombstone.TOMBSTONE);
+        assertThat(cluster.sentBy("n1", PeerRequest.Read.class)).hasSize(1);
+        assertThat(cluster.sentBy("n1", WriteRequest.Replicate.class)).hasSize(2);
+    }
+
+    @Test
+    void writeWithAContextReadsNothingAndReplacesOnlyThat() {
+        write(put(NEW));
+
+        assertThat(
+                        write(
+                                        put(Tombstone.TOMBSTONE)
+                                                .withContext(CausalContext.EMPTY, null)
+                                                .withOverwrite(true))
+                                .siblingCount())
+                .isEqualTo(2);
+        assertThat(cluster.sentBy("n1", PeerRequest.Read.class)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void overwriteThatMissesRReplacesWhatItFoundAndSaysSo(boolean isSilent) {
+        cluster.applyMetadata(
+                new Command.SetBucket(
+                        "b",
+                        new BucketProperties(
+                                3,
+                                ReplicaCount.Symbolic.ALL,
+                                ReplicaCount.Symbolic.ONE,
+                                Quorum.Kind.STRICT,
+                                BucketProperties.Conflict.SIBLINGS)));
+        if (isSilent) {
+            cluster.setMessageFilter((to, _) -> !to.value().equals("n3"));
+        } else {
+            cluster.crash("n3");
+        }
+
+        assertThat(write(put(NEW).withOverwrite(true)).isPartial()).isTrue();
+        assertThat(storedValues()).containsExactly(NEW);
+    }
+
+    @Test
+    void concurrentOverwritesBecomeSiblings() {
+        Content other = new Content("a/b", new byte[] {3});
+        cluster.node("n2").ordinaryKeys().put(put(other).withOverwrite(true), _ -> {});
+
+        write(put(NEW).withOverwrite(true));
+
+        assertThat(storedValues()).containsExactlyInAnyOrder(NEW, other);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"V0_4", "V0_5"})
+    void touchKeepsTheDotOnceTheUpgradeIsFinal(ClusterVersion version) {
+        cluster.applyMetadata(new Command.Upgrade(version, cluster.membership().epoch()));
+
+        write(put(OLD).withAction(new KeyWrite.Touch(Value.MAX_EXPIRY_MILLIS)));
+
+        assertThat(storedValues()).containsExactly(OLD.expiringAt(Value.MAX_EXPIRY_MILLIS));
+        assertThat(cluster.readLocal("n2", KEY).siblings().values().getFirst().isTouched())
+                .isEqualTo(version == ClusterVersion.V0_5);
+    }
+}
