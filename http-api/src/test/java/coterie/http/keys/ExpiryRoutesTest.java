@@ -110,8 +110,7 @@ class ExpiryRoutesTest {
     @Test
     void aTouchMergesEqualSiblingsAndRejectsDifferentOnes() {
         upgradeCluster();
-        api.put("/v1/kv/b/k", "v", TTL);
-        api.put("/v1/kv/b/k", "v");
+        api.put("/v1/kv/b/k", "v"); api.put("/v1/kv/b/k", "v", TTL);
         assertThat(api.request("GET", "/v1/kv/b/k").json().findValuesAsText("expiresAt"))
                 .containsExactly(IN_A_MINUTE);
         assertThat(api.request("PATCH", "/v1/kv/b/k", TTL).requiredHeader(EXPIRES))
