@@ -9,6 +9,7 @@ import coterie.http.edge.Offload;
 import coterie.http.edge.PercentEncoding;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
+import coterie.replication.api.Coverage;
 import coterie.replication.api.Failure;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.ListOutcome;
@@ -17,6 +18,7 @@ import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.membership.ClusterView;
 import coterie.ring.Key;
+import coterie.ring.NodeId;
 import coterie.storage.KeyRange;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -68,7 +70,7 @@ public final class ListRoute {
     /**
      * Responds with a page of a listing or of a range read.
      *
-     * @param options the R, the kind of quorum and the timeout
+     * @param options the N, the R, the kind of quorum and the timeout
      */
     public void list(
             HttpExchange exchange,
@@ -93,6 +95,7 @@ public final class ListRoute {
                             range,
                             Math.min(maxKeys, limit),
                             RangeRequest.MAX_BYTES,
+                            options.n(),
                             options.requiredReplicas(),
                             options.kind(),
                             options.timeoutNanos());
@@ -127,6 +130,7 @@ public final class ListRoute {
                             () -> ObjectDocument.toJson(page),
                             json -> {
                                 addCoordinatorHeaders(exchange);
+                                addCoverageHeader(exchange, page.coverage());
                                 exchange.end(200, RANGE_TYPE, json);
                             });
             case Failure failure -> exchange.runOnEventLoop(() -> respond(exchange, failure));
@@ -144,6 +148,7 @@ public final class ListRoute {
                 Math.min(
                         maxKeys,
                         parseLimit(parameters.get("limit"), DEFAULT_LIMIT, ListRequest.MAX_LIMIT)),
+                options.n(),
                 options.requiredReplicas(),
                 options.kind(),
                 options.timeoutNanos());
@@ -192,7 +197,10 @@ public final class ListRoute {
                                     .mapToLong(key -> KEY_OVERHEAD_BYTES + key.length)
                                     .sum(),
                             () -> toJson(listed),
-                            json -> exchange.end(200, HttpExchange.JSON_TYPE, json));
+                            json -> {
+                                addCoverageHeader(exchange, listed.coverage());
+                                exchange.end(200, HttpExchange.JSON_TYPE, json);
+                            });
             case Failure failure -> exchange.sendProblem(FailureMapper.problem(failure, false));
         }
     }
@@ -204,6 +212,24 @@ public final class ListRoute {
         if (next != null) {
             document.put("next", PercentEncoding.encode(next));
         }
+        addCoverageFields(document, listed.coverage());
         return Json.bytes(document);
+    }
+
+    static void addCoverageHeader(HttpExchange exchange, Coverage coverage) {
+        if (coverage.isPartial()) {
+            exchange.header(RequestHeaders.PARTIAL, "true");
+        }
+    }
+
+    static void addCoverageFields(Map<String, Object> document, Coverage coverage) {
+        if (coverage.isPartial()) {
+            document.put("partial", true);
+        }
+        if (!coverage.missingReplicas().isEmpty()) {
+            document.put(
+                    "missingReplicas",
+                    coverage.missingReplicas().stream().map(NodeId::value).toList());
+        }
     }
 }

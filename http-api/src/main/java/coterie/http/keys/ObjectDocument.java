@@ -8,6 +8,7 @@ import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.ring.Key;
+import coterie.ring.NodeId;
 import coterie.storage.version.Content;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
@@ -144,6 +145,16 @@ public final class ObjectDocument {
             byte[] next = page.next();
             if (next != null) {
                 json.writeStringField("next", PercentEncoding.encode(next));
+            }
+            if (page.coverage().isPartial()) {
+                json.writeBooleanField("partial", true);
+            }
+            if (!page.coverage().missingReplicas().isEmpty()) {
+                json.writeArrayFieldStart("missingReplicas");
+                for (NodeId node : page.coverage().missingReplicas()) {
+                    json.writeString(node.value());
+                }
+                json.writeEndArray();
             }
             json.writeEndObject();
         } catch (IOException e) {

@@ -12,23 +12,36 @@ import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.http.edge.Subrequests;
 import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Coverage;
 import coterie.replication.api.Failure;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
+import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.membership.ClusterView;
 import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.PreferenceList;
+import coterie.ring.Ring;
+import coterie.ring.Target;
 import coterie.storage.version.Tombstone;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,25 +59,46 @@ public record PrefixDeleteRoute(
 
     private interface Deleter {
         void delete(Key key, long timeoutNanos, Consumer<KeyResult> listener);
+
+        /** What the listing and the deletes so far may have missed. */
+        default Coverage coverage() {
+            return Coverage.COMPLETE;
+        }
     }
 
     public void deleteOrdinary(HttpExchange exchange, RequestTarget target) {
         String bucket = KeyPath.bucket(target.path());
         RequestHeaders.rejectSingleKeyHeaders(exchange.headers(), "a delete of many keys");
-        RequestHeaders readOptions =
-                withOverlappingReadQuorum(
-                        keyOperations.parseOptions(exchange, bucket, RequestKind.READ), bucket);
+        RequestHeaders requested = keyOperations.parseOptions(exchange, bucket, RequestKind.READ);
+        RequestHeaders readOptions = withOverlappingReadQuorum(requested, bucket);
         RequestHeaders writeOptions =
                 keyOperations.parseOptions(exchange, bucket, RequestKind.WRITE);
 
+        // A listing with R = 1 reads only one replica, unless it names another N.
+        boolean needsN = requested.n() == null && !isOne(requested) && isOne(readOptions);
+        RequestHeaders listOptions =
+                needsN
+                        ? new RequestHeaders(
+                                1,
+                                readOptions.requiredReplicas(),
+                                readOptions.kind(),
+                                null,
+                                readOptions.timeoutNanos())
+                        : readOptions;
+
         deletePage(
                 exchange,
-                parseListRequest(target, bucket, readOptions),
+                parseListRequest(target, bucket, listOptions),
                 keyOperations.store()::list,
                 ApiOperation.DELETE,
-                (key, timeoutNanos, listener) ->
-                        keyOperations.readAndDelete(
-                                key, readOptions, writeOptions, timeoutNanos, listener));
+                listed ->
+                        new OrdinaryKeyDeleter(
+                                readOptions, writeOptions, !isOne(requested), listed.coverage()));
+    }
+
+    private static boolean isOne(RequestHeaders options) {
+        ReplicaCount r = options.requiredReplicas();
+        return r != null && r.isOne();
     }
 
     /**
@@ -96,7 +130,7 @@ public record PrefixDeleteRoute(
                 parseListRequest(target, bucket, RequestHeaders.timeoutOnly(exchange.headers())),
                 strongKeys::listStrong,
                 ApiOperation.STRONG_DELETE,
-                this::deleteStrongKey);
+                _ -> this::deleteStrongKey);
     }
 
     /** Deletes the version that it reads, so that a concurrent write survives. */
@@ -130,10 +164,11 @@ public record PrefixDeleteRoute(
             }
             return KeyResult.failed(key, FailureMapper.problem(failure, isWrite));
         }
-        return outcome instanceof StrongOutcome.Changed
-                ? KeyResult.written(key, null)
-                : KeyResult.failed(
-                        key, Problem.notFound("the listed value of '" + key + "' is gone"));
+        return outcome instanceof StrongOutcome.Changed ? KeyResult.written(key, null) : gone(key);
+    }
+
+    private static KeyResult gone(Key key) {
+        return KeyResult.failed(key, Problem.notFound("the listed value of '" + key + "' is gone"));
     }
 
     private ListRequest parseListRequest(
@@ -154,7 +189,7 @@ public record PrefixDeleteRoute(
             ListRequest request,
             BiConsumer<ListRequest, Consumer<ListOutcome>> listing,
             ApiOperation operation,
-            Deleter deleter) {
+            Function<ListOutcome.Listed, Deleter> newDeleter) {
         Consumer<ListOutcome> listener =
                 outcome ->
                         exchange.runOnEventLoop(() -> {
@@ -162,7 +197,11 @@ public record PrefixDeleteRoute(
                                 case ListOutcome.Listed listed -> {
                                     PageDelete page =
                                             new PageDelete(
-                                                    exchange, request, listed, operation, deleter);
+                                                    exchange,
+                                                    request,
+                                                    listed,
+                                                    operation,
+                                                    newDeleter.apply(listed));
                                     new Subrequests<>(
                                                     exchange,
                                                     admission,
@@ -180,6 +219,117 @@ public record PrefixDeleteRoute(
                         });
         exchange.telemetry()
                 .auditStart(() -> exchange.runOnEventLoop(() -> listing.accept(request, listener)));
+    }
+
+    /**
+     * Reads each ordinary key and deletes what it read, so that a concurrent write survives. It
+     * tries all available primaries, because a write with a lower N is only on the first.
+     */
+    private final class OrdinaryKeyDeleter implements Deleter {
+
+        private final RequestHeaders readOptions;
+        private final RequestHeaders writeOptions;
+        private final boolean triesAllPrimaries;
+        private final AtomicReference<Coverage> coverage;
+
+        OrdinaryKeyDeleter(
+                RequestHeaders readOptions,
+                RequestHeaders writeOptions,
+                boolean triesAllPrimaries,
+                Coverage listed) {
+            this.readOptions = readOptions;
+            this.writeOptions = writeOptions;
+            this.triesAllPrimaries = triesAllPrimaries;
+            // A partial listing of all replicas only has too many keys, which does no harm here.
+            this.coverage =
+                    new AtomicReference<>(
+                            listed.missingReplicas().isEmpty() ? Coverage.COMPLETE : listed);
+        }
+
+        @Override
+        public Coverage coverage() {
+            return Objects.requireNonNull(coverage.get());
+        }
+
+        @Override
+        public void delete(Key key, long timeoutNanos, Consumer<KeyResult> listener) {
+            RequestHeaders wider = triesAllPrimaries ? withAvailablePrimaries(key) : null;
+            if (wider == null) {
+                keyOperations.readAndDelete(key, readOptions, writeOptions, timeoutNanos, listener);
+                return;
+            }
+            long deadline = System.nanoTime() + timeoutNanos;
+            keyOperations.get(
+                    key,
+                    null,
+                    wider,
+                    Math.max(1, timeoutNanos / 3),
+                    null,
+                    outcome ->
+                            onRead(
+                                    key,
+                                    outcome,
+                                    Math.max(1, deadline - System.nanoTime()),
+                                    listener));
+        }
+
+        /** Returns null if that is no more than the read needs anyway. */
+        private @Nullable RequestHeaders withAvailablePrimaries(Key key) {
+            ClusterView cluster = keyOperations.cluster();
+            BucketProperties bucket = cluster.metadata().bucket(key.bucket());
+            int n = Objects.requireNonNullElse(readOptions.n(), bucket.n());
+            Ring ring = cluster.ring();
+            PartitionId partition = ring.partitioner().of(key);
+            PreferenceList list =
+                    Objects.requireNonNullElse(readOptions.kind(), bucket.kind()).usesLocalList()
+                            ? ring.localPreferenceList(
+                                    partition,
+                                    n,
+                                    cluster.metadata().membership().regionOf(cluster.self()))
+                            : ring.preferenceList(partition, n);
+            List<NodeId> available = new ArrayList<>(list.primaries());
+            available.removeAll(coverage().missingReplicas());
+            if (available.size()
+                    <= Objects.requireNonNull(readOptions.requiredReplicas()).resolve(list.n())) {
+                return null;
+            }
+            return new RequestHeaders(
+                    readOptions.n(),
+                    new ReplicaCount.Exactly(available.size()),
+                    readOptions.kind(),
+                    null,
+                    readOptions.timeoutNanos());
+        }
+
+        private void onRead(
+                Key key, ReadOutcome outcome, long timeoutNanos, Consumer<KeyResult> listener) {
+            coverage.accumulateAndGet(coverageOf(outcome), Coverage::and);
+            if (!(outcome instanceof ReadOutcome.Read read)) {
+                keyOperations.readAndDelete(key, readOptions, writeOptions, timeoutNanos, listener);
+            } else if (read.siblings().isAbsent()) {
+                listener.accept(gone(key));
+            } else {
+                var context =
+                        new ContextTokens.ClientContext(
+                                read.siblings().context(), read.latestWriteMillis());
+                keyOperations.write(
+                        key, KeyWrite.Store.DELETE, context, writeOptions, timeoutNanos, listener);
+            }
+        }
+
+        private static Coverage coverageOf(ReadOutcome outcome) {
+            return switch (outcome) {
+                case ReadOutcome.Read read ->
+                        new Coverage(
+                                read.receipt().replicas().stream()
+                                        .filter(target -> !target.isPrimary())
+                                        .map(Target::intendedPrimary)
+                                        .toList(),
+                                false);
+                case Failure.QuorumNotMet notMet -> Coverage.despite(notMet, false);
+                case Failure _ -> Coverage.PARTIAL;
+            };
+        }
     }
 
     private record KeyDelete(Key key, ApiOperation operation, Deleter deleter)
@@ -275,6 +425,8 @@ public record PrefixDeleteRoute(
                 if (next != null) {
                     document.put("next", PercentEncoding.encode(next));
                 }
+                ListRoute.addCoverageHeader(exchange, deleter.coverage());
+                ListRoute.addCoverageFields(document, deleter.coverage());
                 exchange.sendJson(200, document);
             }
         }

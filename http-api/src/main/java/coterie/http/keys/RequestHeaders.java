@@ -90,6 +90,9 @@ public record RequestHeaders(
                         n, requiredReplicas, kind, context, timeoutNanos, precedingR, replaces);
     }
 
+    /** Marks the response to a request that succeeded with fewer replicas than it should cover. */
+    public static final CharSequence PARTIAL = HttpHeaders.createOptimized("Coterie-Partial");
+
     /**
      * Parses and validates the headers.
      *

@@ -161,7 +161,7 @@ class PrefixDeleteRouteTest {
                 "{\"n\":5,\"r\":5}|3",
                 "{\"n\":2,\"r\":1}|2"
             })
-    void listingAndReadsUseQuorumThatOverlapsWrites(String properties, int replicas) {
+    void listingOverlapsWritesAndReadsTryAllPrimaries(String properties, int replicas) {
         api.store.commit(new Command.SetStrongCopies(3));
         api.put("/v1/buckets/b", properties);
         store("/v1/kv/b", "k");
@@ -169,6 +169,7 @@ class PrefixDeleteRouteTest {
         api.request("DELETE", "/v1/kv/b?all=true");
 
         assertThat(api.store.listRequests.getLast().r().resolve(3)).isEqualTo(replicas);
-        assertThat(api.store.gets.getLast().r().resolve(3)).isEqualTo(replicas);
+        assertThat(api.store.gets.getLast().r().resolve(3))
+                .isEqualTo(Math.min(3, api.store.metadata().bucket("b").n()));
     }
 }

@@ -12,5 +12,16 @@ public sealed interface ListOutcome permits ListOutcome.Listed, Failure {
      * @param next the value for {@code after} in the next request, or null on the last page
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    record Listed(List<byte[]> keys, byte @Nullable [] next) implements ListOutcome {}
+    record Listed(List<byte[]> keys, byte @Nullable [] next, Coverage coverage)
+            implements ListOutcome {
+
+        public Listed(List<byte[]> keys, byte @Nullable [] next) {
+            this(keys, next, Coverage.COMPLETE);
+        }
+
+        /** Whether too few replicas responded, so that keys may be missing or deleted. */
+        public boolean isPartial() {
+            return coverage.isPartial();
+        }
+    }
 }

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
  * @param prefix the prefix of the keys, empty for all
  * @param after the key after which to begin, or null
  * @param limit the maximum number of keys, 1 to {@link #MAX_LIMIT}
- * @param r how many replicas of each key must respond, capped at their number; null if any one is
- *     enough, even a stale one
+ * @param n the N with which the keys were written, or null for the bucket's
+ * @param r how many of the bucket's primaries must respond, capped at their number; null to accept
+ *     a partial listing
  * @param kind selects the preference list if there are several regions; null for the bucket's
  * @param timeoutNanos the timeout
  */
@@ -20,6 +21,7 @@ public record ListRequest(
         byte[] prefix,
         byte @Nullable [] after,
         int limit,
+        @Nullable Integer n,
         @Nullable ReplicaCount r,
         Quorum.@Nullable Kind kind,
         long timeoutNanos) {
@@ -27,7 +29,19 @@ public record ListRequest(
     /** The maximum number of keys in one response. */
     public static final int MAX_LIMIT = 10_000;
 
-    /** Creates a request that any single replica may serve. */
+    /** Creates a request with the bucket's N. */
+    public ListRequest(
+            String bucket,
+            byte[] prefix,
+            byte @Nullable [] after,
+            int limit,
+            @Nullable ReplicaCount r,
+            Quorum.@Nullable Kind kind,
+            long timeoutNanos) {
+        this(bucket, prefix, after, limit, null, r, kind, timeoutNanos);
+    }
+
+    /** Creates a request without consistency options. */
     public ListRequest(
             String bucket, byte[] prefix, byte @Nullable [] after, int limit, long timeoutNanos) {
         this(bucket, prefix, after, limit, null, null, timeoutNanos);

@@ -15,7 +15,13 @@ public sealed interface RangeOutcome permits RangeOutcome.Page, Failure {
      * @param next the last key examined, which may be deleted; null at the end of the range
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    record Page(List<Entry> entries, byte @Nullable [] next) implements RangeOutcome {}
+    record Page(List<Entry> entries, byte @Nullable [] next, Coverage coverage)
+            implements RangeOutcome {
+
+        public Page(List<Entry> entries, byte @Nullable [] next) {
+            this(entries, next, Coverage.COMPLETE);
+        }
+    }
 
     /** A key with its ordinary or its strong value. */
     record Entry(

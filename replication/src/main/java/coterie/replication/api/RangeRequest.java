@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param limit the maximum number of keys, 1 to {@value #MAX_LIMIT}
  * @param maxBytes the page ends with the key whose value reaches this total, 1 to {@value
  *     #MAX_BYTES}
+ * @param n the N with which the keys were written, or null for the bucket's
  * @param r how many primaries must respond, or null for the bucket's; ignored for strong keys
  * @param kind selects the preference list if there are several regions; null for the bucket's
  */
@@ -27,6 +28,7 @@ public record RangeRequest(
         boolean reverse,
         int limit,
         int maxBytes,
+        @Nullable Integer n,
         @Nullable ReplicaCount r,
         Quorum.@Nullable Kind kind,
         long timeoutNanos) {
@@ -48,20 +50,21 @@ public record RangeRequest(
         }
     }
 
-    /** Creates a request with the bucket's kind of quorum. */
+    /** Creates a request with the bucket's N and kind of quorum. */
     public RangeRequest(
             KeyRange keyRange,
             int limit,
             int maxBytes,
             @Nullable ReplicaCount r,
             long timeoutNanos) {
-        this(keyRange, limit, maxBytes, r, null, timeoutNanos);
+        this(keyRange, limit, maxBytes, null, r, null, timeoutNanos);
     }
 
     public RangeRequest(
             KeyRange keyRange,
             int limit,
             int maxBytes,
+            @Nullable Integer n,
             @Nullable ReplicaCount r,
             Quorum.@Nullable Kind kind,
             long timeoutNanos) {
@@ -74,6 +77,7 @@ public record RangeRequest(
                 keyRange.reverse(),
                 limit,
                 maxBytes,
+                n,
                 r,
                 kind,
                 timeoutNanos);
@@ -85,10 +89,10 @@ public record RangeRequest(
 
     /** The request for the page that follows {@link RangeOutcome.Page#next}. */
     public RangeRequest after(byte[] next) {
-        return new RangeRequest(keyRange().after(next), limit, maxBytes, r, kind, timeoutNanos);
+        return new RangeRequest(keyRange().after(next), limit, maxBytes, n, r, kind, timeoutNanos);
     }
 
     public RangeRequest withTimeout(long nanos) {
-        return new RangeRequest(keyRange(), limit, maxBytes, r, kind, nanos);
+        return new RangeRequest(keyRange(), limit, maxBytes, n, r, kind, nanos);
     }
 }

@@ -6,6 +6,11 @@ public sealed interface ReplicaCount {
     /** The number of required responses for a key with {@code n} replicas. */
     int resolve(int n);
 
+    /** Whether this is 1 for every N. */
+    default boolean isOne() {
+        return resolve(2) == 1;
+    }
+
     /** A fixed number. More than N is an error. */
     record Exactly(int value) implements ReplicaCount {
         @Override

@@ -494,12 +494,12 @@ public final class Coordinator {
                         request.r() == null ? ReplicaCount.Symbolic.ONE : request.r(),
                         listingKind(request.kind(), bucket));
         if (shard.requestLimiter().admitOrReject(listener)) {
-            OrdinaryKeyListingSource source =
-                    new OrdinaryKeyListingSource(shard, quorum, request.r() != null);
+            boolean isCheap = readsOneReplica(request.n(), request.r(), bucket);
             new ListOperation<>(
                             shard,
                             request,
-                            source,
+                            new OrdinaryKeyListingSource(shard, quorum, isCheap),
+                            list -> isCheap ? null : ListingPlan.of(request, bucket, quorum, list),
                             shard.requestLimiter().releaseOnCompletion(listener))
                     .start();
         }
@@ -512,7 +512,8 @@ public final class Coordinator {
                 QuorumSpec.ofListing(bucket, request.r() == null ? bucket.r() : request.r(), kind);
         quorum = quorum.coveringEarlierWrites(bucket, shard.placement().listSize(quorum.kind()));
         OrdinaryKeyRangeSource source =
-                new OrdinaryKeyRangeSource(shard, replica, bucket, quorum, kind);
+                new OrdinaryKeyRangeSource(
+                        shard, replica, bucket, quorum, kind, otherN(request, bucket));
         if ((!source.needsLease() || checkLease(quorum, listener))
                 && shard.requestLimiter().admitOrReject(listener)) {
             new RangeOperation(
@@ -522,6 +523,21 @@ public final class Coordinator {
                             shard.requestLimiter().releaseOnCompletion(listener))
                     .start();
         }
+    }
+
+    /** Whether the client has asked for the cheapest listing or range read, which can miss keys. */
+    private static boolean readsOneReplica(
+            @Nullable Integer n, @Nullable ReplicaCount r, BucketProperties bucket) {
+        return r != null && r.isOne() && (n == null || n == bucket.n());
+    }
+
+    /** See {@link RangeSource#otherN}. The first primary receives the writes of every N. */
+    private static int otherN(RangeRequest request, BucketProperties bucket) {
+        Integer n = request.n();
+        if (readsOneReplica(n, request.r(), bucket)) {
+            return 0;
+        }
+        return n == null || n == bucket.n() ? 1 : n;
     }
 
     /** A listing counts only primaries, so with one region the requested kind has no effect. */

@@ -1,10 +1,12 @@
 package coterie.replication.quorum;
 
+import coterie.replication.api.Coverage;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.QuorumSpec;
+import coterie.replication.quorum.DeletedKeyCheck.DisputedKey;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.PendingCalls;
@@ -25,8 +27,13 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +45,10 @@ import org.jspecify.annotations.Nullable;
  * listed, so a listing misses nothing that a read of as many replicas would find. If keys have
  * Paxos ballots, the highest ballot decides whether a key exists. Replicas omit the ballots of
  * deleted keys until another replica lists such a key.
+ *
+ * <p>With a {@link ListingPlan}, a partition starts with a stream for every replica, and drops
+ * those that fail or are too slow. Ordinary keys have no ballots, so a {@link DeletedKeyCheck}
+ * decides on the keys that only some streams have.
  *
  * @param <R> a replica's reply
  */
@@ -54,6 +65,12 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
     /** How often to check whether a replica with an outstanding request has stopped responding. */
     private static final long POLL_INTERVAL_NANOS = 100_000_000;
 
+    /** A replica counts as stalled after this many rejections in a row. */
+    private static final int MAX_REJECTIONS = 10;
+
+    /** The limit on the keys that are merged beyond a page, in case disputed keys are deleted. */
+    static final int MAX_LOOKAHEAD_KEYS = 256;
+
     private static final Comparator<Listed.Entry> ORDER =
             Comparator.comparing(Listed.Entry::key, Arrays::compareUnsigned)
                     .thenComparing(Listed.Entry::ballot, Comparator.reverseOrder());
@@ -62,20 +79,38 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
     private final ListingSource<R> source;
     private final List<PartitionId> partitions;
     private final int pageLimit;
-    private final List<byte[]> listedKeys = new ArrayList<>();
+    private final Function<PreferenceList, @Nullable ListingPlan> planner;
+    private final SortedSet<byte[]> listedKeys = new TreeSet<>(Arrays::compareUnsigned);
+    private final List<DisputedKey> disputedKeys = new ArrayList<>();
     private final PriorityQueue<ReplicaKeyStream> mergeQueue =
             new PriorityQueue<>(Comparator.comparing(stream -> stream.page.getFirst(), ORDER));
     private byte @Nullable [] lastMergedKey;
     private List<ReplicaKeyStream> streams = List.of();
     private int currentGeneration;
     private int streamsAwaitingPage;
+    private int lookaheadKeys;
+    private boolean isCheckingKeys;
+    private Coverage coverage = Coverage.COMPLETE;
 
     public ListOperation(
             ShardContext shard,
             ListRequest request,
             ListingSource<R> source,
             Consumer<ListOutcome> listener) {
+        this(shard, request, source, _ -> null, listener);
+    }
+
+    /**
+     * @param planner returns null to query only as many replicas as the source requires
+     */
+    ListOperation(
+            ShardContext shard,
+            ListRequest request,
+            ListingSource<R> source,
+            Function<PreferenceList, @Nullable ListingPlan> planner,
+            Consumer<ListOutcome> listener) {
         super(shard, request.timeoutNanos(), listener);
+        this.planner = planner;
         this.request = request;
         this.source = source;
         this.lastMergedKey = request.after();
@@ -92,9 +127,15 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
     private static final class PartitionReplicas {
         private final PartitionId partition;
         private final Deque<NodeId> candidates;
+        private final @Nullable ListingPlan plan;
         private Round round;
 
-        PartitionReplicas(PartitionId partition, Deque<NodeId> candidates, Round round) {
+        PartitionReplicas(
+                PartitionId partition,
+                Deque<NodeId> candidates,
+                @Nullable ListingPlan plan,
+                Round round) {
+            this.plan = plan;
             this.partition = partition;
             this.candidates = candidates;
             this.round = round;
@@ -122,6 +163,9 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
         private boolean withRuns = true;
         private int expansionLimit = MIN_PAGE_KEYS;
         private boolean hasReplacedLaggingReplica;
+        private boolean isVerified;
+
+        private int consecutiveRejections;
 
         ReplicaKeyStream(
                 PartitionReplicas replicas,
@@ -141,7 +185,11 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
             while (!hasEnded()) {
                 NodeId node = replica == null ? replicas.candidates.poll() : replica;
                 if (node == null) {
-                    finish(quorumNotMet(replicas));
+                    if (replicas.plan == null) {
+                        finish(quorumNotMet(replicas));
+                    } else {
+                        drop();
+                    }
                     return;
                 }
                 replica = node;
@@ -172,6 +220,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
         boolean tryReplaceLaggingReplica(byte[] after) {
             NodeId next = replicas.candidates.peek();
             if (hasReplacedLaggingReplica
+                    || replicas.plan != null
                     || replica == null
                     || next == null
                     || !shard().isResponsive(next)) {
@@ -199,7 +248,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
         void recordOkUnlessWaiting() {
             NodeId node = replica;
             if (node != null && !isAwaitingPage()) {
-                replicas.recordState(node, ReplicaState.OK);
+                replicas.recordState(node, isVerified ? ReplicaState.OK : ReplicaState.UNVERIFIED);
             }
         }
 
@@ -210,6 +259,85 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
                     && !replicas.candidates.isEmpty()
                     && !shard().isResponsive(node)) {
                 onFailed(node, ReplicaState.UNREACHABLE);
+            }
+        }
+
+        /** The partition's replicas whose pages have arrived, and whether each is verified. */
+        private Map<NodeId, Boolean> responses() {
+            Map<NodeId, Boolean> responses = new TreeMap<>();
+            for (ReplicaKeyStream stream : partitionStreams) {
+                if (stream.replica != null && !stream.isAwaitingPage()) {
+                    responses.put(stream.replica, stream.isVerified);
+                }
+            }
+            return responses;
+        }
+
+        /**
+         * Stops waiting for a replica if the others suffice. A stalled one gets a third of the
+         * timeout if the listing is partial without it, and one that is merely slow gets half.
+         */
+        void dropIfOverdue() {
+            NodeId node = replica;
+            ListingPlan plan = replicas.plan;
+            if (plan == null || node == null || !isAwaitingPage()) {
+                return;
+            }
+            boolean isStalled =
+                    consecutiveRejections >= MAX_REJECTIONS || !shard().isResponsive(node);
+            long elapsedNanos = request.timeoutNanos() - remainingNanos();
+            boolean isOverdue =
+                    elapsedNanos >= request.timeoutNanos() / (isStalled ? 3 : 2)
+                            || (isStalled && !plan.coverageOf(responses()).isPartial());
+            if (isOverdue && plan.canSucceedWith(responses())) {
+                abandonReplica(node, stateOnTimeout);
+                // It can still replace a replica that fails later.
+                replicas.candidates.add(node);
+                drop();
+            }
+        }
+
+        private void drop() {
+            exhausted = true;
+            onWaitEnded();
+        }
+
+        private void onWaitEnded() {
+            streamsAwaitingPage--;
+            ListingPlan plan = replicas.plan;
+            if (plan != null
+                    && partitionStreams.stream().noneMatch(ReplicaKeyStream::isAwaitingPage)) {
+                Map<NodeId, Boolean> responses = responses();
+                coverage = coverage.and(plan.coverageOf(responses));
+                if (!plan.canSucceedWith(responses)) {
+                    finish(quorumNotMet(replicas));
+                }
+            }
+            mergeStreams();
+        }
+
+        /** Notes this stream's next key if one of the partition's primaries has omitted it. */
+        void recordIfDisputed(byte[] key) {
+            ListingPlan plan = replicas.plan;
+            if (plan == null) {
+                return;
+            }
+            List<NodeId> nodes = new ArrayList<>(partitionStreams.size());
+            int omittingCount = 0;
+            for (ReplicaKeyStream stream : partitionStreams) {
+                NodeId node = stream.replica;
+                if (node == null) {
+                    continue;
+                }
+                if (!stream.page.isEmpty() && Arrays.equals(stream.page.getFirst().key(), key)) {
+                    nodes.add(node);
+                } else if (plan.isPrimary(node)) {
+                    nodes.add(omittingCount++, node);
+                }
+            }
+            if (omittingCount > 0) {
+                disputedKeys.add(
+                        new DisputedKey(Key.of(request.bucket(), key), nodes, omittingCount));
             }
         }
 
@@ -233,6 +361,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
             }
             if (source.isRetryable(rejection.reason())) {
                 stateOnTimeout = rejection.reason().toReplicaState();
+                consecutiveRejections++;
                 schedule(OVERLOAD_PAUSE_NANOS, () -> retryReplicaLast(from));
             } else {
                 onFailed(from, ReplicaState.FAILED);
@@ -262,6 +391,8 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
                 return;
             }
             page.addAll(nextPage.entries());
+            isVerified = nextPage.isVerified();
+            consecutiveRejections = 0;
             resumeAfter = nextPage.resumeAfter();
             // Small pages would take too long to skip a long run of deleted keys.
             boolean hasOnlyDeletedKeys =
@@ -275,11 +406,10 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
                 fetch();
                 return;
             }
-            streamsAwaitingPage--;
             if (!page.isEmpty()) {
                 mergeQueue.add(this);
             }
-            mergeStreams();
+            onWaitEnded();
         }
 
         @Override
@@ -300,12 +430,19 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
     public void start() {
         armDeadline();
         openStreams();
-        schedule(POLL_INTERVAL_NANOS, this::pollForUnresponsiveReplicas);
+        schedulePoll();
     }
 
     private void pollForUnresponsiveReplicas() {
+        streams.forEach(ReplicaKeyStream::dropIfOverdue);
         streams.forEach(ReplicaKeyStream::failOverIfUnresponsive);
-        schedule(POLL_INTERVAL_NANOS, this::pollForUnresponsiveReplicas);
+        schedulePoll();
+    }
+
+    private void schedulePoll() {
+        schedule(
+                Math.clamp(request.timeoutNanos() / 10, MERGE_PAUSE_NANOS, POLL_INTERVAL_NANOS),
+                this::pollForUnresponsiveReplicas);
     }
 
     /**
@@ -314,6 +451,13 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
      */
     @Override
     protected void onRingChanged() {
+        if (!disputedKeys.isEmpty()) {
+            // Only the new replicas can decide on these keys.
+            disputedKeys.clear();
+            listedKeys.clear();
+            lastMergedKey = request.after();
+            isCheckingKeys = false;
+        }
         openStreams();
     }
 
@@ -324,12 +468,16 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
         for (PartitionId partition : partitions) {
             List<ReplicaKeyStream> partitionStreams = new ArrayList<>();
             for (PreferenceList list : source.preferenceLists(partition)) {
+                ListingPlan plan = planner.apply(list);
+                List<NodeId> nodes = plan == null ? list.primaries() : plan.replicas();
                 PartitionReplicas replicas =
                         new PartitionReplicas(
                                 partition,
-                                new ArrayDeque<>(shard().rankByLatency(list.primaries())),
+                                new ArrayDeque<>(shard().rankByLatency(nodes)),
+                                plan,
                                 Round.of(List.of(list), quorum));
-                for (int i = 0; i < quorum.resolve(list.n()).required(); i++) {
+                int streamCount = plan == null ? quorum.resolve(list.n()).required() : nodes.size();
+                for (int i = 0; i < streamCount; i++) {
                     partitionStreams.add(
                             new ReplicaKeyStream(replicas, partitionStreams, lastMergedKey));
                 }
@@ -348,14 +496,18 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
      * decides.
      */
     private void mergeStreams() {
-        for (int merged = 0; streamsAwaitingPage == 0 && !hasEnded(); merged++) {
+        for (int merged = 0; streamsAwaitingPage == 0 && !isCheckingKeys && !hasEnded(); merged++) {
             if (merged == MAX_MERGED_PER_TASK) {
                 schedule(MERGE_PAUSE_NANOS, this::mergeStreams);
                 return;
             }
             ReplicaKeyStream smallest = mergeQueue.peek();
-            if (smallest == null) {
-                finish(new ListOutcome.Listed(List.copyOf(listedKeys), null));
+            if (smallest == null || listedKeys.size() > request.limit() + lookaheadKeys) {
+                if (disputedKeys.isEmpty()) {
+                    finishPage();
+                } else {
+                    checkDisputedKeys();
+                }
                 return;
             }
             Listed.Entry entry = smallest.page.getFirst();
@@ -363,15 +515,16 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
             if (isListed && expandRunThatMayContain(entry.key(), smallest.partitionStreams)) {
                 return;
             }
-            mergeQueue.remove().page.removeFirst();
-            if (isListed && listedKeys.size() == request.limit()) {
-                finish(new ListOutcome.Listed(List.copyOf(listedKeys), listedKeys.getLast()));
+            if (isListed) {
+                listedKeys.add(entry.key());
+                smallest.recordIfDisputed(entry.key());
+            }
+            if (listedKeys.size() > request.limit() && disputedKeys.isEmpty()) {
+                finishPage();
                 return;
             }
+            mergeQueue.remove().page.removeFirst();
             lastMergedKey = entry.key();
-            if (isListed) {
-                listedKeys.add(lastMergedKey);
-            }
             boolean hasMissedDelete =
                     entry.isPresent()
                             && (listedKeys.isEmpty()
@@ -386,6 +539,34 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
                 smallest.withRuns = true;
                 smallest.fetch();
             }
+        }
+    }
+
+    private void finishPage() {
+        List<byte[]> keys = listedKeys.stream().limit(request.limit()).toList();
+        finish(
+                new ListOutcome.Listed(
+                        keys, listedKeys.size() > keys.size() ? keys.getLast() : null, coverage));
+    }
+
+    /** The last quarter of the timeout is left for filling the page with unchecked keys. */
+    private void checkDisputedKeys() {
+        isCheckingKeys = true;
+        long timeoutNanos = Math.max(0, remainingNanos() - request.timeoutNanos() / 4);
+        new DeletedKeyCheck(shard(), List.copyOf(disputedKeys), timeoutNanos, this::onKeysChecked)
+                .start();
+    }
+
+    private void onKeysChecked(DeletedKeyCheck.Result result) {
+        isCheckingKeys = false;
+        disputedKeys.clear();
+        result.deletedKeys().forEach(key -> listedKeys.remove(key.bytes()));
+        lookaheadKeys = Math.min(lookaheadKeys + result.deletedKeys().size(), MAX_LOOKAHEAD_KEYS);
+        coverage = coverage.and(result.coverage());
+        if (listedKeys.size() > request.limit()) {
+            finishPage();
+        } else {
+            mergeStreams();
         }
     }
 

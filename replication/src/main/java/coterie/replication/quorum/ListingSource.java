@@ -45,7 +45,8 @@ public interface ListingSource<R extends PeerReply> {
      *     exists
      * @param resumeAfter the key after which the next page begins, or null at the end of the
      *     partition
+     * @param isVerified false if the replica may have lost writes
      */
     @SuppressWarnings("ArrayRecordComponent") // pages are never compared
-    record Page(List<Listed.Entry> entries, byte @Nullable [] resumeAfter) {}
+    record Page(List<Listed.Entry> entries, byte @Nullable [] resumeAfter, boolean isVerified) {}
 }

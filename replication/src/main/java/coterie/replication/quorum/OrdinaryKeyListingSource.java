@@ -12,7 +12,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key space of ordinary keys, for listings. A key is listed if any queried replica holds it.
+ * The key space of ordinary keys, for listings.
  *
  * @param quorum the number of replicas of the bucket's keys, and how many must respond
  * @param requiresVerifiedReplicas whether a replica counts only if it has lost no writes
@@ -38,7 +38,7 @@ record OrdinaryKeyListingSource(
         }
         List<Listed.Entry> entries =
                 reply.keys().stream().map(key -> new Listed.Entry(key, Ballot.NONE, true)).toList();
-        return new Page(entries, reply.resumeAfter());
+        return new Page(entries, reply.resumeAfter(), reply.complete());
     }
 
     /** A listing requests many partitions at once, so it may have caused the overload itself. */

@@ -30,12 +30,19 @@ record OrdinaryKeyRangeSource(
         Replica replica,
         BucketProperties bucket,
         QuorumSpec quorum,
-        Quorum.Kind kind)
+        Quorum.Kind kind,
+        int otherN)
         implements RangeSource {
 
     @Override
     public boolean isStrong() {
         return false;
+    }
+
+    @Override
+    public RangeSource requiringOtherN() {
+        QuorumSpec joint = quorum.withEarlierN(quorum.earlierN().with(otherN));
+        return new OrdinaryKeyRangeSource(shard, replica, bucket, joint, kind, otherN);
     }
 
     @Override

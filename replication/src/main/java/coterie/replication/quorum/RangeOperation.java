@@ -1,5 +1,7 @@
 package coterie.replication.quorum;
 
+import coterie.replication.api.Coverage;
+import coterie.replication.api.Failure;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.shard.Operation;
@@ -12,6 +14,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +43,9 @@ public final class RangeOperation extends Operation<RangeOutcome> {
     private long fetchedBytes;
     private int deletedKeyCount;
     private int pendingReads;
+
+    /** The coverage of the primaries for {@link RangeSource#otherN}. */
+    private Coverage coverage = Coverage.COMPLETE;
 
     /** A fetched key, and its result once that is known. */
     private static final class PendingKey {
@@ -85,6 +91,7 @@ public final class RangeOperation extends Operation<RangeOutcome> {
     private void onPageFetched(RangeQuorumRead.ComparedPage page) {
         hasMore = page.hasMore();
         search = page.nextSearch();
+        coverage = coverage.and(page.coverage());
         for (RangeQuorumRead.Candidate candidate : page.candidates()) {
             PendingKey next = new PendingKey(candidate.key());
             RangeRow row = candidate.unanimousRow();
@@ -119,15 +126,22 @@ public final class RangeOperation extends Operation<RangeOutcome> {
             }
         }
         if (pending.isEmpty() && !hasMore) {
-            finish(new RangeOutcome.Page(entries, null));
+            finishPage(null);
         } else if (lastKey != null && (isFull() || remainingNanos() < request.timeoutNanos() / 2)) {
             // A short page makes progress where a full one would time out on every attempt.
-            finish(new RangeOutcome.Page(entries, lastKey));
+            finishPage(lastKey);
         } else if (pending.isEmpty()) {
             fetch(lastKey == null ? request.keyRange() : request.keyRange().after(lastKey));
         } else {
             readUnresolvedKeys();
         }
+    }
+
+    private void finishPage(byte @Nullable [] next) {
+        boolean isPartial = coverage.isPartial() && Objects.equals(request.n(), source.otherN());
+        finish(
+                new RangeOutcome.Page(
+                        entries, next, new Coverage(coverage.missingReplicas(), isPartial)));
     }
 
     private boolean isFull() {
@@ -151,8 +165,26 @@ public final class RangeOperation extends Operation<RangeOutcome> {
                             fillPage();
                         }
                     };
-            source.read(pendingKey.key, Math.max(1, remainingNanos()), onEntry, this::finish);
+            read(pendingKey.key, onEntry);
         }
+    }
+
+    /** Includes the primaries for the other N until they fail. */
+    private void read(Key key, Consumer<RangeOutcome.Entry> onEntry) {
+        if (source.otherN() == 0 || coverage.isPartial()) {
+            source.read(key, Math.max(1, remainingNanos()), onEntry, this::finish);
+            return;
+        }
+        Consumer<Failure> onFailure =
+                failure -> {
+                    if (failure instanceof Failure.QuorumNotMet notMet) {
+                        coverage = coverage.and(Coverage.despite(notMet, true));
+                        read(key, onEntry);
+                    } else {
+                        finish(failure);
+                    }
+                };
+        source.requiringOtherN().read(key, Math.max(1, remainingNanos() / 3), onEntry, onFailure);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package coterie.replication.quorum;
 
+import coterie.replication.api.Coverage;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.QuorumReceipt;
@@ -7,6 +8,7 @@ import coterie.replication.api.RangeRequest;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
+import coterie.replication.shard.PeerLatencies;
 import coterie.replication.shard.PendingCalls;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
@@ -61,6 +63,12 @@ final class RangeQuorumRead extends Operation<Failure>
     /** Pages with values come first. Every quorum includes at least one such page. */
     private final List<PageCursor> pages = new ArrayList<>();
 
+    /** The primaries for {@link RangeSource#otherN}. */
+    private final List<NodeId> otherPrimaries;
+
+    /** Those of them for which the comparison waits, even if it has its quorum. */
+    private final Set<NodeId> awaited = new TreeSet<>();
+
     private Round round;
     private int pendingRetries;
 
@@ -78,12 +86,15 @@ final class RangeQuorumRead extends Operation<Failure>
     /**
      * The keys up to the end of the shortest page. Later keys cannot be compared, because one
      * replica has not sent them. A differing run also ends the comparison.
+     *
+     * @param coverage of the primaries for the other N; partial without a majority of them
      */
     record ComparedPage(
             List<Candidate> candidates,
             boolean hasMore,
             QuorumReceipt receipt,
-            RunSearch nextSearch) {}
+            RunSearch nextSearch,
+            Coverage coverage) {}
 
     RangeQuorumRead(
             ShardContext shard,
@@ -111,18 +122,48 @@ final class RangeQuorumRead extends Operation<Failure>
                             .thenComparing(node -> node.equals(search.laggingReplica())));
         }
         this.uncontacted = new ArrayDeque<>(ranked);
+        this.otherPrimaries =
+                source.otherN() == 0
+                        ? List.of()
+                        : shard.placement()
+                                .readList(keys.partition(), source.otherN(), source.quorum().kind())
+                                .primaries();
+        otherPrimaries.stream()
+                .filter(node -> shard.isResponsive(node) && !node.equals(search.laggingReplica()))
+                .forEach(awaited::add);
     }
 
     void start() {
         armDeadline();
+        if (!awaited.isEmpty()) {
+            schedule(
+                    PeerLatencies.fallbackDelayNanos(remainingNanos()),
+                    () -> {
+                        awaited.clear();
+                        compareIfReady();
+                    });
+        }
+        queryQuorum();
+        for (NodeId node : List.copyOf(awaited)) {
+            if (!round.wasContacted(node)) {
+                uncontacted.remove(node);
+                query(node, true);
+            }
+        }
+    }
+
+    private void queryQuorum() {
         if (round.isJointQuorum()) {
             queryRemaining();
             return;
         }
-        List<NodeId> initialTargets = new ArrayList<>();
-        while (initialTargets.size() < round.quorum().required()) {
-            initialTargets.add(uncontacted.remove());
-        }
+        List<NodeId> preferred =
+                uncontacted.stream()
+                        .sorted(Comparator.comparing(node -> !awaited.contains(node)))
+                        .limit(round.quorum().required())
+                        .toList();
+        List<NodeId> initialTargets = uncontacted.stream().filter(preferred::contains).toList();
+        uncontacted.removeAll(initialTargets);
         schedule(
                 SCAN_ALLOWANCE_NANOS
                         + shard().latencies().hedgeAfterNanos(initialTargets.getLast()),
@@ -177,7 +218,12 @@ final class RangeQuorumRead extends Operation<Failure>
                 nodesQueriedForValues.contains(from) ? 0 : pages.size(),
                 new PageCursor(from, new ArrayDeque<>(page.rows()), page.hasMore()));
         round = round.withState(from, ReplicaState.OK);
-        if (round.progress() != QuorumProgress.MET) {
+        awaited.remove(from);
+        compareIfReady();
+    }
+
+    private void compareIfReady() {
+        if (hasEnded() || !awaited.isEmpty() || round.progress() != QuorumProgress.MET) {
             return;
         }
         if (!source.needsLease() || shard().mayServeStrict()) {
@@ -187,6 +233,13 @@ final class RangeQuorumRead extends Operation<Failure>
             shard().recordEvent(Event.LEASE_MISSING);
             finish(new Failure.NoLease(shard().self()));
         }
+    }
+
+    private Coverage coverage() {
+        List<NodeId> missing = new ArrayList<>(otherPrimaries);
+        pages.forEach(page -> missing.remove(page.replica()));
+        return new Coverage(
+                missing, !missing.isEmpty() && 2 * missing.size() >= otherPrimaries.size());
     }
 
     private ComparedPage compare() {
@@ -209,14 +262,15 @@ final class RangeQuorumRead extends Operation<Failure>
                 }
             }
             if (nextRow == null || isTruncated) {
-                return new ComparedPage(candidates, isTruncated, receipt, search.afterAgreement());
+                return new ComparedPage(
+                        candidates, isTruncated, receipt, search.afterAgreement(), coverage());
             }
             if (isAtRun) {
                 List<RunSearch.Head> heads = pages.stream().map(PageCursor::head).toList();
                 DeletedRun run = nextRow.deletedRun();
                 if (!heads.stream().allMatch(head -> Objects.equals(head.run(), run))) {
                     return new ComparedPage(
-                            candidates, true, receipt, search.afterDifference(heads));
+                            candidates, true, receipt, search.afterDifference(heads), coverage());
                 }
                 pages.forEach(page -> page.rows().remove());
             }
@@ -261,6 +315,8 @@ final class RangeQuorumRead extends Operation<Failure>
     @Override
     public void onFailed(NodeId to, ReplicaState state) {
         round = round.withState(to, state);
+        awaited.remove(to);
+        compareIfReady();
         if (pendingRetries == 0 && round.progress() == QuorumProgress.IMPOSSIBLE) {
             finish(round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
         } else if (!uncontacted.isEmpty()) {

@@ -23,6 +23,16 @@ public interface RangeSource {
     /** How many replicas of each list must respond. */
     QuorumSpec quorum();
 
+    /** Another N whose primaries are read too if they respond, or 0 for none. */
+    default int otherN() {
+        return 0;
+    }
+
+    /** Returns a source whose reads of single keys also need a majority for {@link #otherN}. */
+    default RangeSource requiringOtherN() {
+        return this;
+    }
+
     /** The preference lists that a read of one key would use now. */
     List<PreferenceList> preferenceLists(PartitionId partition);
 

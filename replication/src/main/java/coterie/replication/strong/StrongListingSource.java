@@ -71,7 +71,8 @@ record StrongListingSource(
 
     @Override
     public Page toPage(Listed reply) {
-        return new Page(reply.entries(), reply.hasMore() ? reply.entries().getLast().key() : null);
+        return new Page(
+                reply.entries(), reply.hasMore() ? reply.entries().getLast().key() : null, true);
     }
 
     /** A replica that is switching epochs or catching up may be ready soon. */

@@ -94,7 +94,8 @@ class ListingTest {
     void quorumListingIncludesKeysThatTheCoordinatorMissed() {
         store("n2", "n3");
 
-        assertThat(listKeys("n1", null)).as("listing from a single replica").isEmpty();
+        assertThat(listKeys("n1", ReplicaCount.Symbolic.ONE)).isEmpty();
+        assertThat(listKeys("n1", null)).isEqualTo(KEYS);
         assertThat(listKeys("n1", ReplicaCount.Symbolic.QUORUM)).isEqualTo(KEYS);
     }
 

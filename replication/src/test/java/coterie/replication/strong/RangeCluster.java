@@ -204,6 +204,7 @@ final class RangeCluster {
                 maxBytes,
                 null,
                 null,
+                null,
                 TIMEOUT_NANOS);
     }
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** Range reads of ordinary and strong keys under all faults and ring changes. */
 class RangeSimulationTest {
 
-    /** Bucket properties stay fixed, because a range read cannot choose its N. */
+    /** Bucket properties stay fixed, because a range read counts its R among the bucket's n. */
     private static Scenario scenario(long seed) {
         Scenario base = Scenario.withRingChanges(seed, seed % 2 == 0 ? 2 : 0, PlantedFault.NONE);
         MembershipChurn churn = base.churn();
