@@ -23,6 +23,19 @@ import org.jspecify.annotations.Nullable;
  */
 public record KeyPage(List<String> keys, @Nullable String next) {
 
+    /** Marks a partial page. A third component would break callers' record patterns. */
+    private static final class PartialKeys extends ArrayList<String> {
+        private static final long serialVersionUID = 1L;
+    }
+
+    /**
+     * Whether too few replicas responded, so that the page may lack keys or include deleted ones. A
+     * client that sends {@code Coterie-R} fails instead if fewer than that respond.
+     */
+    public boolean isPartial() {
+        return keys instanceof PartialKeys;
+    }
+
     /**
      * @param fetchPage reads the page after the given key, or the first page if the key is null
      */
@@ -67,7 +80,10 @@ public record KeyPage(List<String> keys, @Nullable String next) {
                 send.apply(Request.of("GET", path + query)),
                 response -> {
                     JsonNode page = response.successful().json();
-                    List<String> keys = new ArrayList<>();
+                    List<String> keys =
+                            page.path("partial").asBoolean()
+                                    ? new PartialKeys()
+                                    : new ArrayList<>();
                     page.path("keys")
                             .forEach(key ->
                                     keys.add(

@@ -9,6 +9,7 @@ import coterie.cli.api.ProblemException;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
+import coterie.cli.options.CoverageWarning;
 import coterie.cli.options.KeyParameters;
 import coterie.client.internal.DeleteCursor;
 import coterie.replication.membership.metadata.Grant;
@@ -68,6 +69,8 @@ public final class DropCommand implements Subcommand {
     private long deleted;
 
     private boolean canRetryWithDefaultReadQuorum;
+
+    private final CoverageWarning warning = new CoverageWarning("keys may survive");
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -156,9 +159,8 @@ public final class DropCommand implements Subcommand {
                 canRetryWithDefaultReadQuorum = false;
                 headers.remove(READ_QUORUM_HEADER);
                 deleted += problem(response).path("deleted").asLong();
-                System.err.println(
-                        "coterie: warning: a replica is unavailable, so keys that fewer than the"
-                                + " bucket's w primaries stored may survive");
+                warning.print(
+                        "a replica is unavailable, and may have keys that fewer than the bucket's w primaries stored");
                 response = api.bulkRequest("DELETE", target, headers);
             }
             if (response.status() == 405) {
@@ -172,6 +174,7 @@ public final class DropCommand implements Subcommand {
                     throw ProblemException.badResponse(
                             "the response has no number of deleted keys", null);
                 }
+                warning.check(page);
                 return page;
             }
             if (!cursor.recordFailure(problem(response))) {

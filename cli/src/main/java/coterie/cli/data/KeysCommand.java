@@ -69,16 +69,17 @@ public final class KeysCommand implements Subcommand {
         }
         ApiClient api = client.client();
         Map<String, String> headers = new HashMap<>(timeout.headers());
-        ClientOptions.Consistency.putIfNotNull(
-                headers,
-                "Coterie-R",
-                withValues
-                        ? readQuorum.r()
-                        : readQuorum.quorumForListing(
-                                api, strong.keySpace(), pages.bucket(), timeout));
+        ClientOptions.Consistency.putIfNotNull(headers, "Coterie-R", readQuorum.r());
         if (withValues) {
             printRange(api, headers);
             return 0;
+        }
+        if (readQuorum.r() == null) {
+            headers =
+                    KeyPages.completeListing(
+                            headers,
+                            readQuorum.quorumForListing(
+                                    api, strong.keySpace(), pages.bucket(), timeout));
         }
         try {
             printKeys(api, headers);
@@ -88,8 +89,11 @@ public final class KeysCommand implements Subcommand {
                     || !headers.containsKey("Coterie-R")) {
                 throw e;
             }
-            System.err.println("coterie: warning: keys may be missing: " + e.getMessage());
+            pages.warning().print(String.valueOf(e.getMessage()));
             printKeys(api, timeout.headers());
+        }
+        if (pages.isPartial()) {
+            System.err.println("coterie: warning: the listing may include deleted keys");
         }
         if (lastKey == null) {
             explainEmptyList(api);
@@ -143,6 +147,7 @@ public final class KeysCommand implements Subcommand {
         try (StandardOutput console = new StandardOutput()) {
             for (String target = firstPageTarget; target != null; ) {
                 byte[] page = api.request("GET", target, headers, null).requireSuccess().body();
+                pages.checkCoverage(page);
                 String next = KeyPages.printEntries(page, console);
                 target =
                         next == null

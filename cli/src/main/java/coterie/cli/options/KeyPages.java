@@ -14,6 +14,7 @@ import coterie.http.edge.Json;
 import coterie.http.keys.EmbeddedValue;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -37,6 +38,9 @@ public final class KeyPages {
     @Parameters(index = "0", paramLabel = "BUCKET", description = "the bucket")
     private String bucket = "";
 
+    private final CoverageWarning warning = new CoverageWarning("keys may be missing");
+    private boolean isPartial;
+
     public KeyPages() {}
 
     /** All keys of a bucket. */
@@ -46,6 +50,30 @@ public final class KeyPages {
 
     public String bucket() {
         return bucket;
+    }
+
+    public CoverageWarning warning() {
+        return warning;
+    }
+
+    /** Whether any page so far was partial. */
+    public boolean isPartial() {
+        return isPartial;
+    }
+
+    /**
+     * Returns headers with which a listing needs this R, and also reads the other replicas. The R
+     * is explicit because nodes before 0.5.0 default to one replica.
+     */
+    public static Map<String, String> completeListing(
+            Map<String, String> headers, @Nullable String r) {
+        Map<String, String> all = new HashMap<>(headers);
+        ClientOptions.Consistency.putIfNotNull(all, "Coterie-R", r);
+        if ("1".equals(r) || "one".equals(r)) {
+            // A listing with R = 1 reads only one replica, unless it names another N.
+            all.put("Coterie-N", "1");
+        }
+        return all;
     }
 
     /** Passes each page of keys to the callback, percent-encoded as in the API's responses. */
@@ -80,6 +108,8 @@ public final class KeyPages {
             }
             List<String> keys = new ArrayList<>();
             document.path("keys").forEach(key -> keys.add(key.asText()));
+            warning.check(document);
+            isPartial |= document.path("partial").asBoolean();
             onPage.accept(keys);
             after = document.hasNonNull("next") ? document.get("next").asText() : null;
         } while (after != null);
@@ -91,6 +121,23 @@ public final class KeyPages {
                 + "?limit="
                 + PAGE_KEYS
                 + (prefix == null ? "" : "&prefix=" + KeyParameters.percentEncode(prefix));
+    }
+
+    /** Warns if the page of a range read names missing replicas. It skips the values. */
+    public void checkCoverage(byte[] page) throws IOException {
+        try (JsonParser parser = Json.FACTORY.createParser(page)) {
+            parser.nextToken();
+            for (String name = parser.nextFieldName();
+                    name != null;
+                    name = parser.nextFieldName()) {
+                parser.nextToken();
+                if (name.equals("missingReplicas")) {
+                    warning.printMissing(List.of(parser.nextTextValue()));
+                    return;
+                }
+                parser.skipChildren();
+            }
+        }
     }
 
     /**

@@ -247,6 +247,7 @@ public final class ExportAllCommand implements Subcommand {
                     part.space(),
                     new KeyPages(part.bucket()),
                     readQuorum,
+                    false,
                     timeout.headers(),
                     new ExportCommand.Output(
                             bytes -> unchecked(() -> out.write(bytes)),

@@ -7,6 +7,7 @@ import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
+import coterie.cli.options.CoverageWarning;
 import coterie.cli.options.KeyPages;
 import coterie.cli.options.StrongOptions;
 import coterie.cli.output.StandardOutput;
@@ -115,6 +116,7 @@ public final class ExportCommand implements Subcommand {
                     space,
                     pages,
                     readQuorum.quorumForListing(api, space, pages.bucket(), timeout),
+                    readQuorum.r() == null,
                     timeout.headers(),
                     new Output(
                             console::write,
@@ -194,21 +196,25 @@ public final class ExportCommand implements Subcommand {
             Consumer<List<String>> onPage,
             Consumer<Key> onDeleted) {}
 
+    /**
+     * @param triesAllPrimaries whether reads use {@code r} only once a replica is unavailable
+     */
     static void export(
             ApiClient api,
             KeySpacePath space,
             KeyPages pages,
             @Nullable String r,
+            boolean triesAllPrimaries,
             Map<String, String> headers,
             Output out) {
-        Map<String, String> listHeaders = new LinkedHashMap<>(headers);
+        Map<String, String> listHeaders = headers;
         Map<String, String> readHeaders = new LinkedHashMap<>(headers);
         if (space == KeySpacePath.ORDINARY) {
             readHeaders.put("Accept", ApiClient.OBJECT_DOCUMENT_TYPE);
             ClientOptions.Consistency.putIfNotNull(readHeaders, "Coterie-R", r);
             // List with the same R as the reads, so that the listing misses no key that they would
             // find.
-            ClientOptions.Consistency.putIfNotNull(listHeaders, "Coterie-R", r);
+            listHeaders = KeyPages.completeListing(headers, r);
         }
         try (ExecutorService readers = Executors.newFixedThreadPool(CONCURRENT_READS)) {
             Export export =
@@ -218,6 +224,8 @@ public final class ExportCommand implements Subcommand {
                             space,
                             pages.bucket(),
                             readHeaders,
+                            triesAllPrimaries && space == KeySpacePath.ORDINARY,
+                            pages.warning(),
                             readers,
                             out);
             pages.forEach(api, space, listHeaders, out.after(), export::print);
@@ -230,8 +238,40 @@ public final class ExportCommand implements Subcommand {
             KeySpacePath space,
             String bucket,
             Map<String, String> headers,
+            boolean triesAllPrimaries,
+            CoverageWarning warning,
             ExecutorService readers,
             Output out) {
+
+        /** A write with a lower N or W than the bucket's may be on one primary only. */
+        private Map<String, String> readHeaders() {
+            return triesAllPrimaries && !warning.isPrinted()
+                    ? headersWith(Map.of("Coterie-R", "all"))
+                    : headers;
+        }
+
+        private Map<String, String> headersWith(Map<String, String> overrides) {
+            Map<String, String> all = new LinkedHashMap<>(headers);
+            all.putAll(overrides);
+            return all;
+        }
+
+        /**
+         * Handles a listed key without a value. If the read found no delete either, it may have
+         * skipped the first primary, which alone has the keys that were written with N = 1.
+         */
+        private void onNotFound(String listed, @Nullable String context) {
+            if (context == null && space == KeySpacePath.ORDINARY) {
+                ApiClient.ApiResponse first =
+                        startRead(listed, headersWith(Map.of("Coterie-N", "1", "Coterie-R", "1")))
+                                .get();
+                if (first.status() <= 300) {
+                    print(listed, first);
+                    return;
+                }
+            }
+            out.onDeleted().accept(Key.of(bucket, PercentEncoding.decode(listed)));
+        }
 
         /** Prints the keys' documents in their order. */
         void print(List<String> keys) {
@@ -247,14 +287,14 @@ public final class ExportCommand implements Subcommand {
                     keys.stream()
                             .map(key -> BatchClient.encodeRequest("get", bucket, key, null, null))
                             .toList(),
-                    headers,
+                    readHeaders(),
                     result -> {
                         String key = listed.next();
                         if (result.isFound()) {
                             out.bytes().accept(result.document());
                             out.bytes().accept(new byte[] {'\n'});
                         } else if (result.status() == 404) {
-                            out.onDeleted().accept(Key.of(bucket, PercentEncoding.decode(key)));
+                            onNotFound(key, result.context());
                         }
                         return result.isFound() || result.status() == 404;
                     });
@@ -277,11 +317,19 @@ public final class ExportCommand implements Subcommand {
                     }
                     response = startRead(key).get();
                 }
+                if (triesAllPrimaries && response.isProblem("quorum-not-met")) {
+                    warning.print("not all replicas respond");
+                    response = startRead(key).get();
+                }
                 print(key, response);
             }
         }
 
         private Supplier<ApiClient.ApiResponse> startRead(String key) {
+            return startRead(key, readHeaders());
+        }
+
+        private Supplier<ApiClient.ApiResponse> startRead(String key, Map<String, String> headers) {
             byte[] bytes = PercentEncoding.decode(key);
             api.requireProxyPreservesKeyPath(bucket, bytes);
             return api.startRequest("GET", space.path(bucket, bytes), headers, null);
@@ -303,7 +351,7 @@ public final class ExportCommand implements Subcommand {
         private void print(String listed, ApiClient.ApiResponse response) {
             Key key = Key.of(bucket, PercentEncoding.decode(listed));
             if (response.isNotFoundFor(key)) {
-                out.onDeleted().accept(key);
+                onNotFound(listed, response.context());
                 return;
             }
             if (response.requireSuccessOrNotFound().status() == 404
