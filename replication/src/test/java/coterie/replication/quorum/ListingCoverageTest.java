@@ -198,6 +198,13 @@ class ListingCoverageTest {
     void rangeReadFindsAKeyWithOneReplica(int position) {
         store(KEY, VALUE, 1, 0);
         coordinator = replicas.get(position);
+        // Replies make the other primaries rank before the first.
+        for (String other : replicas.subList(1, 3)) {
+            cluster.node(coordinator)
+                    .ordinaryKeys()
+                    .readReplica(KEY, id(other), timeoutNanos, _ -> {});
+        }
+        cluster.advanceMillis(20);
 
         RangeOutcome.Page page = range(null);
 
