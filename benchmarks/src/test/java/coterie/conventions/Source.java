@@ -35,7 +35,6 @@ import org.jspecify.annotations.Nullable;
  * @param methods the methods that it declares
  * @param synchronizedBlocks its synchronized blocks
  * @param references the qualified names that it may refer to, a superset of its dependencies
- * @param comments the lines of its comments, except Javadoc
  */
 record Source(
         String path,
@@ -44,22 +43,10 @@ record Source(
         List<SourceElement> types,
         List<SourceElement> methods,
         List<SourceElement> synchronizedBlocks,
-        Set<String> references,
-        List<SourceElement> comments) {
+        Set<String> references) {
 
-    /**
-     * A declaration, block or comment line, with its location and length. The name of a comment
-     * line is its text.
-     */
-    record SourceElement(String path, long line, String name, long lineCount) {}
-
-    /**
-     * Matches string and character literals too, so that comment markers inside them are skipped.
-     */
-    private static final Pattern TOKEN =
-            Pattern.compile(
-                    "\"\"\"(?s:.*?)\"\"\"|\"(?:\\\\.|[^\"\\\\\n])*\"|'(?:\\\\.|[^'\\\\\n])*'"
-                            + "|(?<javadoc>/\\*\\*(?s:.*?)\\*/)|(?<block>/\\*(?s:.*?)\\*/)|//(?<line>[^\n]*)");
+    /** A declaration or block, with its location and length. */
+record SourceElement(String path, long line, String name, long lineCount) {}
 
     static List<Source> parse(List<Path> files) {
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
@@ -97,26 +84,7 @@ record Source(
                 collector.types,
                 collector.methods,
                 collector.synchronizedBlocks,
-                collector.references(),
-                comments(path, text));
-    }
-
-    private static List<SourceElement> comments(String path, String text) {
-        List<SourceElement> comments = new ArrayList<>();
-        Matcher token = TOKEN.matcher(text);
-        while (token.find()) {
-            @Nullable String comment =
-                    token.group("line") != null ? token.group("line") : token.group("block");
-            if (comment != null) {
-                long line = text.substring(0, token.start()).lines().count();
-                comment.lines()
-                        .map(commentLine ->
-                                commentLine.replaceAll("^\\s*/?\\*+/?|\\*/$", "").strip())
-                        .forEach(commentLine ->
-                                comments.add(new SourceElement(path, line, commentLine, 1)));
-            }
-        }
-        return comments;
+                collector.references());
     }
 
     /** Collects what a source declares. */

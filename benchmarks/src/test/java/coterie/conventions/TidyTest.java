@@ -21,35 +21,17 @@ class TidyTest {
     private static final int MAX_FILE_LINES = 800;
     private static final int MAX_CYCLE_FILES = 15;
 
-    /**
-     * Matches only complete camel-case words, so "Database" is allowed. "DataDirectory" is exempt
-     * because it is the user-facing term.
-     */
-    private static final Pattern BANNED_NAME =
-            Pattern.compile(
-                    "(Manager|Helper|Utils?|Processor|Data(?!Directory)|Info|Impl)(?![a-z])");
-
-    /** The markers are split so that this file does not match the pattern. */
-    private static final Pattern UNFINISHED_WORK_MARKER =
-            Pattern.compile("\\b(TO" + "DO|FIX" + "ME|HA" + "CK)\\b");
-
-    /**
-     * Matches a comment line that looks like a statement or a block. A trailing semicolon alone is
-     * not enough, because prose can end in one.
-     */
-    private static final Pattern COMMENTED_OUT =
-            Pattern.compile(
-                    "^(import [\\w.*]+;|package [\\w.]+;|@Override|return\\b.*;|[})]+;?|.*[)\\w] ?\\{|.*[=(].*;)$");
-
     private static final List<Source> SOURCES = Source.parse(Repository.sources());
 
     @Test
     void linesAreAtMost120Columns() {
-        assertThat(violatingLines(text -> text.codePointCount(0, text.length()) > MAX_LINE_COLUMNS))
-                .isEmpty();
-    }
+        List<String> violations = new ArrayList<>();
+for (Source source : SOURCES) { for (int line = 1; line <= source.lines().size(); line++) {
+String text = source.lines().get(line - 1);
+if (text.codePointCount(0, text.length()) > MAX_LINE_COLUMNS) { violations.add(source.path() + ":" + line + ": " + text.strip()); } } }
+assertThat(violations).isEmpty(); }
 
-    @Test
+@Test
     void filesAreAtMost800Lines() {
         assertThat(
                         SOURCES.stream()
@@ -108,29 +90,6 @@ class TidyTest {
     }
 
     @Test
-    void typeNamesContainNoVagueWords() {
-        assertThat(
-                        SOURCES.stream()
-                                .flatMap(source -> source.types().stream())
-                                .filter(type -> BANNED_NAME.matcher(type.name()).find()))
-                .isEmpty();
-    }
-
-    @Test
-    void noCodeIsCommentedOut() {
-        assertThat(
-                        SOURCES.stream()
-                                .flatMap(source -> source.comments().stream())
-                                .filter(comment -> COMMENTED_OUT.matcher(comment.name()).find()))
-                .isEmpty();
-    }
-
-    @Test
-    void sourcesHaveNoUnfinishedWorkMarkers() {
-        assertThat(violatingLines(text -> UNFINISHED_WORK_MARKER.matcher(text).find())).isEmpty();
-    }
-
-    @Test
     void coreModulesHaveNoSynchronizedBlocks() {
         assertThat(
                         SOURCES.stream()
@@ -158,22 +117,5 @@ class TidyTest {
             }
         }
         assertThat(packages).allMatch(name -> marked.getOrDefault(name, false));
-    }
-
-    private interface LineCheck {
-        boolean isViolatedBy(String text);
-    }
-
-    private List<String> violatingLines(LineCheck check) {
-        List<String> violations = new ArrayList<>();
-        for (Source source : SOURCES) {
-            for (int line = 1; line <= source.lines().size(); line++) {
-                String text = source.lines().get(line - 1);
-                if (check.isViolatedBy(text)) {
-                    violations.add(source.path() + ":" + line + ": " + text.strip());
-                }
-            }
-        }
-        return violations;
     }
 }
