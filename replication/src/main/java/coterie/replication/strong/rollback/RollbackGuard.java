@@ -3,7 +3,6 @@ package coterie.replication.strong.rollback;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.RollbackWitnesses;
-import coterie.replication.shard.StateStore;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
 import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
@@ -11,15 +10,13 @@ import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * Detects that this node's data directory was restored from a copy, and stores the progress of the
- * other members so that they can do the same.
+ * Detects that this node's data directory was restored from a copy. Its {@link Witness} lets the
+ * other members do the same.
  *
  * <p>A restored directory would reuse dots and break its Paxos promises. So each run of a node
  * ({@link ProcessRun}) has a random id, and the node reports that id and its storage position to
@@ -55,18 +52,32 @@ public final class RollbackGuard implements RollbackWitnesses {
      */
     static final long CHECKPOINT_INTERVAL_NANOS = 10_000_000_000L;
 
-    /** How long the positions of other members wait in memory before they are saved. */
-    static final long POSITION_SAVE_NANOS = 1_000_000_000L;
-
     /**
      * The number of members to which a checkpoint is sent. A few suffice, because the next start
      * queries all members.
      */
     static final int CHECKPOINT_FANOUT = 3;
 
+    /** What the check knows about the data directory. It only moves to later stages. */
+    private enum Stage {
+        /** The files were copied, so every member must respond. */
+        COPIED,
+        /** Nothing indicates a rollback so far. A late reply may still reveal one. */
+        PRESUMED_CURRENT,
+        /**
+         * A rollback was detected. This run stays unannounced until the shards have recorded it.
+         */
+        RECORDING_LOSS,
+        LOSS_RECORDED;
+
+        boolean isRolledBack() {
+            return this == RECORDING_LOSS || this == LOSS_RECORDED;
+        }
+    }
+
     private final Environment environment;
     private final RollbackPort port;
-    private final StateStore store;
+    private final Witness witness;
     private final Supplier<Epoch> epoch;
     private final long runId;
     private final long fileIdentity;
@@ -76,20 +87,13 @@ public final class RollbackGuard implements RollbackWitnesses {
     private final Set<NodeId> respondedMembers = new TreeSet<>();
     private final Set<NodeId> membersTrackingPositions = new TreeSet<>();
     private final Set<NodeId> membersStoringThisRun = new TreeSet<>();
-    private final Set<NodeId> membersAwaitingReply = new TreeSet<>();
-    private final Map<NodeId, ProcessRun> unsavedPositions = new TreeMap<>();
     private final List<ProcessRun> lostRuns = new ArrayList<>();
-    private RunHistory history;
+    private Stage stage;
     private long checkpoint;
+    private long savingCheckpoint;
     private long savedCheckpoint;
     private long checkpointPosition;
-    private boolean isSaving;
-    private boolean needsAnotherSave;
-    private boolean isPositionSaveScheduled;
     private boolean isRunSaved;
-    private boolean isCopiedDirectory;
-    private boolean isRecordingDataLoss;
-    private boolean isRollbackDetected;
     private volatile long runOrder;
     private volatile List<NodeId> witnesses = List.of();
     private volatile List<NodeId> awaitedMembers = List.of();
@@ -106,20 +110,25 @@ public final class RollbackGuard implements RollbackWitnesses {
             Supplier<Epoch> epoch) {
         this.environment = environment;
         this.port = port;
-        this.store = inputs.store();
         this.epoch = epoch;
         this.historyAtStart = inputs.history().withFinalPosition(port.recoveredPosition());
         this.runId = inputs.runId();
         this.fileIdentity = inputs.fileIdentity();
-        this.isCopiedDirectory = inputs.isCopiedDirectory();
+        this.stage = inputs.isCopiedDirectory() ? Stage.COPIED : Stage.PRESUMED_CURRENT;
         // A new disk has no record of earlier runs, so the wall clock ensures that this run is
         // ordered after them. If the clock was set back, a member that remembers such a run can
         // trigger one unnecessary repair.
         this.runOrder = Math.max(historyAtStart.nextOrder(), environment.wallMillis());
-        this.history =
-                isCopiedDirectory ? historyAtStart : historyAtStart.withFileIdentity(fileIdentity);
         this.checkpointPosition = port.position();
         this.startedNanos = environment.nanos();
+        this.witness =
+                new Witness(
+                        environment,
+                        epoch,
+                        inputs.store(),
+                        historyAtStart,
+                        this::beforeSave,
+                        this::onSaved);
     }
 
     /**
@@ -127,7 +136,7 @@ public final class RollbackGuard implements RollbackWitnesses {
      * of it.
      */
     public void start() {
-        save();
+        witness.save();
         queryPeriodically(0);
         updateStatus();
         environment.schedule(DISCONNECTED_TIMEOUT_NANOS, this::updateStatus);
@@ -161,10 +170,9 @@ public final class RollbackGuard implements RollbackWitnesses {
      * normal timeouts apply.
      */
     public void trustCopiedDirectory() {
-        if (isCopiedDirectory) {
-            isCopiedDirectory = false;
-            history = history.withFileIdentity(fileIdentity);
-            save();
+        if (stage == Stage.COPIED) {
+            stage = Stage.PRESUMED_CURRENT;
+            witness.save();
             updateStatus();
         }
     }
@@ -195,9 +203,7 @@ public final class RollbackGuard implements RollbackWitnesses {
      */
     public void onDisconnected(NodeId member) {
         disconnectedMembers.add(member);
-        if (unsavedPositions.containsKey(member)) {
-            save();
-        }
+        witness.savePositionOf(member);
         boolean wasWitness = witnesses.contains(member);
         updateStatus();
         if (wasWitness && port.position() > checkpointPosition && !witnesses.isEmpty()) {
@@ -230,7 +236,7 @@ public final class RollbackGuard implements RollbackWitnesses {
     private void sendWitnessRequest(NodeId member) {
         if (!respondedMembers.contains(member)) {
             environment.send(member, new WitnessRequest(epoch.get(), 0, 0, 0, 0));
-        } else if (isRunSaved && !isRecordingDataLoss) {
+        } else if (isRunSaved && stage != Stage.RECORDING_LOSS) {
             environment.send(
                     member,
                     new WitnessRequest(
@@ -251,7 +257,7 @@ public final class RollbackGuard implements RollbackWitnesses {
                         reply.runOrder());
         if (witnessedRun.id() == runId) {
             membersStoringThisRun.add(from);
-            if (!isRollbackDetected && membersStoringThisRun.containsAll(port.otherMembers())) {
+            if (!stage.isRolledBack() && membersStoringThisRun.containsAll(port.otherMembers())) {
                 port.keepIncarnations();
             }
         } else if (respondedMembers.add(from)) {
@@ -270,18 +276,16 @@ public final class RollbackGuard implements RollbackWitnesses {
      * later.
      */
     private void onRollbackDetected() {
-        if (!isRollbackDetected) {
-            isRollbackDetected = true;
-            isRecordingDataLoss = true;
+        if (!stage.isRolledBack()) {
+            stage = Stage.RECORDING_LOSS;
             port.onDataLossDetected(() -> {
-                isRecordingDataLoss = false;
-                isCopiedDirectory = false;
-                save();
+                stage = Stage.LOSS_RECORDED;
+                witness.save();
                 respondedMembers.forEach(this::sendWitnessRequest);
                 updateStatus();
             });
-        } else if (!isRecordingDataLoss) {
-            save();
+        } else if (stage == Stage.LOSS_RECORDED) {
+            witness.save();
         }
     }
 
@@ -291,25 +295,22 @@ public final class RollbackGuard implements RollbackWitnesses {
         List<NodeId> pendingMembers = new ArrayList<>(others);
         pendingMembers.removeAll(respondedMembers);
         pendingMembers.removeAll(membersStoringThisRun);
-        if (isCopiedDirectory
-                && !isRollbackDetected
-                && pendingMembers.stream().allMatch(port::isRemoved)) {
+        if (stage == Stage.COPIED && pendingMembers.stream().allMatch(port::isRemoved)) {
             trustCopiedDirectory();
             return;
         }
-        awaitedMembers =
-                isCopiedDirectory && !isRollbackDetected ? List.copyOf(pendingMembers) : List.of();
+        awaitedMembers = stage == Stage.COPIED ? List.copyOf(pendingMembers) : List.of();
         if (waitedNanos >= DISCONNECTED_TIMEOUT_NANOS) {
             pendingMembers.removeAll(disconnectedMembers);
         }
         isCheckComplete |=
-                !isRecordingDataLoss
-                        && !isCopiedDirectory
+                stage != Stage.RECORDING_LOSS
+                        && stage != Stage.COPIED
                         && (pendingMembers.isEmpty() || waitedNanos >= TIMEOUT_NANOS);
         isVerifiedByPeer =
-                !isRecordingDataLoss && (!respondedMembers.isEmpty() || others.isEmpty());
+                stage != Stage.RECORDING_LOSS && (!respondedMembers.isEmpty() || others.isEmpty());
         witnesses =
-                isRunSaved && !isRecordingDataLoss
+                isRunSaved && stage != Stage.RECORDING_LOSS
                         ? others.stream()
                                 .filter(member ->
                                         membersTrackingPositions.contains(member)
@@ -318,77 +319,12 @@ public final class RollbackGuard implements RollbackWitnesses {
                         : List.of();
     }
 
-    /**
-     * Returns or updates this node's record of a member. A query is served from memory, so that a
-     * full disk here prevents no other node from starting. An update is acknowledged once it is on
-     * disk.
-     */
     public void onMessage(NodeId from, WitnessRequest request) {
-        if (request.runId() == ProcessRun.NONE.id()) {
-            sendWitnessReply(from);
-            return;
-        }
-        RunHistory before = history;
-        mergeReportedPositions();
-        history =
-                history.withPeerRun(
-                        from,
-                        new ProcessRun(
-                                request.runId(),
-                                request.checkpoint(),
-                                request.position(),
-                                request.runOrder()));
-        if (isSaving || !history.equals(before)) {
-            membersAwaitingReply.add(from);
-            save();
-        } else {
-            sendWitnessReply(from);
-        }
+        witness.onMessage(from, request);
     }
 
-    /** A member reports its position. That happens with most writes, so saves are batched. */
     public void onMessage(NodeId from, PositionReport report) {
-        if (!isPositionSaveScheduled) {
-            isPositionSaveScheduled = true;
-            environment.schedule(POSITION_SAVE_NANOS, this::savePositions);
-        }
-        ProcessRun reported =
-                new ProcessRun(report.runId(), 0, report.position(), report.runOrder());
-        unsavedPositions.merge(
-                from,
-                reported,
-                (previous, latest) ->
-                        previous.id() == latest.id()
-                                ? previous.merged(latest)
-                                : previous.runOrder() > latest.runOrder() ? previous : latest);
-    }
-
-    private void savePositions() {
-        isPositionSaveScheduled = false;
-        if (!unsavedPositions.isEmpty()) {
-            save();
-        }
-    }
-
-    private void mergeReportedPositions() {
-        unsavedPositions.forEach(
-                (member, reported) -> history = history.withPeerRun(member, reported));
-        unsavedPositions.clear();
-    }
-
-    private void sendWitnessReply(NodeId member) {
-        ProcessRun reported = unsavedPositions.get(member);
-        ProcessRun latestRun =
-                (reported == null ? history : history.withPeerRun(member, reported))
-                        .latestRunOf(member);
-        environment.send(
-                member,
-                new WitnessReply(
-                        epoch.get(),
-                        latestRun.id(),
-                        latestRun.checkpoint(),
-                        latestRun.position(),
-                        latestRun.runOrder()));
+        witness.onMessage(from, report);
     }
 
     private void checkpointPeriodically() {
@@ -401,35 +337,32 @@ public final class RollbackGuard implements RollbackWitnesses {
     private void takeCheckpoint() {
         checkpoint++;
         checkpointPosition = port.position();
-        history = history.retainMembers(port.otherMembers());
-        save();
+        witness.retainMembers(port.otherMembers());
+        witness.save();
     }
 
-    /** Only one save runs at a time. Changes made meanwhile go into the next save. */
-    private void save() {
-        needsAnotherSave = isSaving;
-        if (isSaving) {
-            return;
-        }
-        isSaving = true;
-        mergeReportedPositions();
-        history =
-                history.withLocalRun(
+    /** Adds this node's own state to the history that is about to be saved. */
+    private RunHistory beforeSave(RunHistory current) {
+        savingCheckpoint = checkpoint;
+        RunHistory history =
+                current.withLocalRun(
                         new ProcessRun(runId, checkpoint, ProcessRun.RUNNING_POSITION, runOrder));
-        if (isRollbackDetected && !isRecordingDataLoss) {
-            lostRuns.forEach(lostRun -> history = history.withLocalRun(lostRun));
-            lostRuns.clear();
-            history = history.withMinCheckedOrder(runOrder).withFileIdentity(fileIdentity);
-        }
-        List<NodeId> waitingMembers = List.copyOf(membersAwaitingReply);
-        membersAwaitingReply.clear();
-        long writtenCheckpoint = checkpoint;
-        store.save(history.encode(), () -> onSaved(waitingMembers, writtenCheckpoint));
+        return switch (stage) {
+            case COPIED, RECORDING_LOSS -> history;
+            case PRESUMED_CURRENT -> history.withFileIdentity(fileIdentity);
+            case LOSS_RECORDED -> {
+                for (ProcessRun lostRun : lostRuns) {
+                    history = history.withLocalRun(lostRun);
+                }
+                lostRuns.clear();
+                yield history.withMinCheckedOrder(runOrder).withFileIdentity(fileIdentity);
+            }
+        };
     }
 
-    private void onSaved(List<NodeId> waitingMembers, long writtenCheckpoint) {
-        isSaving = false;
-        waitingMembers.forEach(this::sendWitnessReply);
+    private void onSaved() {
+        // Read first, because updating the status may begin the next save.
+        long writtenCheckpoint = savingCheckpoint;
         if (!isRunSaved) {
             isRunSaved = true;
             respondedMembers.forEach(this::sendWitnessRequest);
@@ -438,9 +371,6 @@ public final class RollbackGuard implements RollbackWitnesses {
         if (writtenCheckpoint > savedCheckpoint) {
             savedCheckpoint = writtenCheckpoint;
             announceCheckpoint();
-        }
-        if (needsAnotherSave) {
-            save();
         }
     }
 

@@ -1,0 +1,163 @@
+package coterie.replication.strong.rollback;
+
+import coterie.replication.shard.Environment;
+import coterie.replication.shard.StateStore;
+import coterie.replication.transport.message.RollbackMessage.PositionReport;
+import coterie.replication.transport.message.RollbackMessage.WitnessReply;
+import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
+import coterie.ring.Epoch;
+import coterie.ring.NodeId;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/**
+ * Stores the progress of the other members, so that they can detect their own rollbacks. It is the
+ * only writer of the {@link RunHistory}, which also holds this node's runs.
+ */
+final class Witness {
+
+    /** How long the positions of other members wait in memory before they are saved. */
+    static final long POSITION_SAVE_NANOS = 1_000_000_000L;
+
+    private final Environment environment;
+    private final Supplier<Epoch> epoch;
+    private final StateStore store;
+    private final UnaryOperator<RunHistory> beforeSave;
+    private final Runnable afterSave;
+    private final Set<NodeId> membersAwaitingReply = new TreeSet<>();
+    private final Map<NodeId, ProcessRun> unsavedPositions = new TreeMap<>();
+    private RunHistory history;
+    private boolean isSaving;
+    private boolean needsAnotherSave;
+    private boolean isPositionSaveScheduled;
+
+    /**
+     * @param beforeSave adds this node's own runs to each history that is saved
+     * @param afterSave runs once that history is durable
+     */
+    Witness(
+            Environment environment,
+            Supplier<Epoch> epoch,
+            StateStore store,
+            RunHistory history,
+            UnaryOperator<RunHistory> beforeSave,
+            Runnable afterSave) {
+        this.environment = environment;
+        this.epoch = epoch;
+        this.store = store;
+        this.history = history;
+        this.beforeSave = beforeSave;
+        this.afterSave = afterSave;
+    }
+
+    /**
+     * Returns or updates this node's record of a member. A query is served from memory, so that a
+     * full disk here prevents no other node from starting. An update is acknowledged once it is on
+     * disk.
+     */
+    void onMessage(NodeId from, WitnessRequest request) {
+        if (request.runId() == ProcessRun.NONE.id()) {
+            sendWitnessReply(from);
+            return;
+        }
+        RunHistory before = history;
+        mergeReportedPositions();
+        history =
+                history.withPeerRun(
+                        from,
+                        new ProcessRun(
+                                request.runId(),
+                                request.checkpoint(),
+                                request.position(),
+                                request.runOrder()));
+        if (isSaving || !history.equals(before)) {
+            membersAwaitingReply.add(from);
+            save();
+        } else {
+            sendWitnessReply(from);
+        }
+    }
+
+    /** A member reports its position. That happens with most writes, so saves are batched. */
+    void onMessage(NodeId from, PositionReport report) {
+        if (!isPositionSaveScheduled) {
+            isPositionSaveScheduled = true;
+            environment.schedule(POSITION_SAVE_NANOS, this::savePositions);
+        }
+        ProcessRun reported =
+                new ProcessRun(report.runId(), 0, report.position(), report.runOrder());
+        unsavedPositions.merge(
+                from,
+                reported,
+                (previous, latest) ->
+                        previous.id() == latest.id()
+                                ? previous.merged(latest)
+                                : previous.runOrder() > latest.runOrder() ? previous : latest);
+    }
+
+    private void savePositions() {
+        isPositionSaveScheduled = false;
+        if (!unsavedPositions.isEmpty()) {
+            save();
+        }
+    }
+
+    private void mergeReportedPositions() {
+        unsavedPositions.forEach(
+                (member, reported) -> history = history.withPeerRun(member, reported));
+        unsavedPositions.clear();
+    }
+
+    private void sendWitnessReply(NodeId member) {
+        ProcessRun reported = unsavedPositions.get(member);
+        ProcessRun latestRun =
+                (reported == null ? history : history.withPeerRun(member, reported))
+                        .latestRunOf(member);
+        environment.send(
+                member,
+                new WitnessReply(
+                        epoch.get(),
+                        latestRun.id(),
+                        latestRun.checkpoint(),
+                        latestRun.position(),
+                        latestRun.runOrder()));
+    }
+
+    void savePositionOf(NodeId member) {
+        if (unsavedPositions.containsKey(member)) {
+            save();
+        }
+    }
+
+    void retainMembers(List<NodeId> members) {
+        history = history.retainMembers(members);
+    }
+
+    /** Only one save runs at a time. Changes made meanwhile go into the next save. */
+    void save() {
+        needsAnotherSave = isSaving;
+        if (isSaving) {
+            return;
+        }
+        isSaving = true;
+        mergeReportedPositions();
+        history = beforeSave.apply(history);
+        List<NodeId> waitingMembers = List.copyOf(membersAwaitingReply);
+        membersAwaitingReply.clear();
+        store.save(history.encode(), () -> onSaved(waitingMembers));
+    }
+
+    private void onSaved(List<NodeId> waitingMembers) {
+        isSaving = false;
+        waitingMembers.forEach(this::sendWitnessReply);
+        afterSave.run();
+        if (needsAnotherSave) {
+            save();
+        }
+    }
+}
