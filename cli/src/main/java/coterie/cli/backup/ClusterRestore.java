@@ -106,7 +106,7 @@ final class ClusterRestore {
                         target,
                         entry.files().stream().filter(file -> !target.hasFile(file)).toList());
             } catch (ProblemException e) {
-                if (!String.valueOf(e.getMessage()).startsWith("forbidden")) {
+                if (!e.hasCode("forbidden")) {
                     throw e.withSuffix(" (" + entry.title() + ")");
                 }
                 obstacles.add(entry.title() + ": " + e.getMessage());

@@ -75,7 +75,7 @@ final class TableRestore implements RestoreTarget {
         try {
             return describe();
         } catch (ProblemException e) {
-            if (String.valueOf(e.getMessage()).startsWith("ResourceNotFoundException")) {
+            if (e.hasCode("ResourceNotFoundException")) {
                 return MissingNode.getInstance();
             }
             throw e;
@@ -194,7 +194,7 @@ final class TableRestore implements RestoreTarget {
         try {
             client.call(option.operation(), option.request());
         } catch (ProblemException e) {
-            if (!String.valueOf(e.getMessage()).contains("dynamodb.echo-options")) {
+            if (!e.hasCode("ValidationException")) {
                 throw e;
             }
             System.err.println(
