@@ -389,7 +389,8 @@ public void warnIfPartial() { if (header("Coterie-Partial") != null) { System.er
         caller.path("roles").forEach(text -> grants.add(Grant.parse(text.asText())));
         for (String bucket : buckets) {
             if (grants.stream().noneMatch(grant -> grant.allows(role, bucket))) {
-                throw ProblemException.forbidden("this command requires the role %s:%s, but '%s' has %s; nothing was changed"
+                throw ProblemException.forbidden(
+                        "this command requires the role %s:%s, but '%s' has %s; nothing was changed"
                                 .formatted(role, bucket, caller.path("name").asText(), grants));
             }
         }

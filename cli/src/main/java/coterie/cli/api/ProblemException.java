@@ -18,7 +18,7 @@ public final class ProblemException extends RuntimeException {
     private static final int BAD_GATEWAY = 502;
 
     private final int status;
-private final @Nullable String code;
+    private final @Nullable String code;
     private final transient JsonNode document;
 
     /** Reports an error that the command itself has detected. */
@@ -32,14 +32,18 @@ private final @Nullable String code;
 
     private ProblemException(String message, int status, @Nullable String code, JsonNode document) {
         super(message);
-        this.status = status; this.code = code;
+        this.status = status;
+        this.code = code;
         this.document = document;
     }
 
     /** Reports that a node would reject the command's requests for lack of a role. */
-static ProblemException forbidden(String detail) { return new ProblemException("forbidden: " + detail, 400, "forbidden", MissingNode.getInstance()); }
+    static ProblemException forbidden(String detail) {
+        return new ProblemException(
+                "forbidden: " + detail, 400, "forbidden", MissingNode.getInstance());
+    }
 
-/** Returns a copy whose message names a line of the input file. */
+    /** Returns a copy whose message names a line of the input file. */
     public ProblemException atLine(long line) {
         return withSuffix(" (line " + line + ")");
     }
@@ -57,9 +61,11 @@ static ProblemException forbidden(String detail) { return new ProblemException("
     }
 
     /** Whether it has this problem code, or this error type of the DynamoDB API. */
-public boolean hasCode(String expected) { return expected.equals(code); }
+    public boolean hasCode(String expected) {
+        return expected.equals(code);
+    }
 
-/** Whether the DynamoDB API is unavailable until the cluster's upgrade is final. */
+    /** Whether the DynamoDB API is unavailable until the cluster's upgrade is final. */
     public boolean isUpgradePending() {
         // A node of version 0.3.0 lacks the upgradePending field, so its message is checked too.
         return document.path("upgradePending").asBoolean()
@@ -100,13 +106,18 @@ public boolean hasCode(String expected) { return expected.equals(code); }
         Optional<String> code = ProblemCodes.of(document);
         if (code.isPresent()) {
             return new ProblemException(
-                    code.get() + ": " + document.path("detail").asText(), status, code.get(), document);
+                    code.get() + ": " + document.path("detail").asText(),
+                    status,
+                    code.get(),
+                    document);
         }
         if (document.has("__type")) {
             String name = document.path("__type").asText().replaceFirst(".*#", "");
             return new ProblemException(
                     name + ": " + document.path("message").asText(),
-                    name.equals("ThrottlingException") ? OVERLOADED : status, name, document);
+                    name.equals("ThrottlingException") ? OVERLOADED : status,
+                    name,
+                    document);
         }
 
         return new ProblemException(
