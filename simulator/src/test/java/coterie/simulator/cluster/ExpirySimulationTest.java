@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Expiry together with transactions, tombstone purging, ring changes, restored directories and all
- * failures.
+ * Expiry together with touches, transactions, tombstone purging, ring changes, restored directories
+ * and all failures.
  */
 class ExpirySimulationTest {
     private static final Seeds CI_SEEDS = new Seeds(1, 4);
@@ -50,6 +50,7 @@ class ExpirySimulationTest {
         Set<Event> observedEvents = EnumSet.noneOf(Event.class);
         Set<CoverageEvent> coverageEvents = EnumSet.noneOf(CoverageEvent.class);
         int checkCount = 0;
+        int touchCount = 0;
         for (long seed : seeds) {
             List<ExpiryWorkload> workloads = new ArrayList<>();
             List<SimulatedCluster> clusters = new ArrayList<>();
@@ -67,11 +68,13 @@ class ExpirySimulationTest {
                     .finish()
                     .forEach(violation -> violations.add("seed " + seed + ": " + violation));
             checkCount += workloads.getFirst().checkCount();
+            touchCount += workloads.getFirst().touchCount();
             observedEvents.addAll(clusters.getFirst().eventCounts().keySet());
             coverageEvents.addAll(clusters.getFirst().coverageEvents());
         }
         assertThat(violations).isEmpty();
         assertThat((long) checkCount).isGreaterThan(50 * seeds.count());
+        assertThat((long) touchCount).isGreaterThan(seeds.count());
         assertThat(EnumSet.complementOf(EnumSet.copyOf(observedEvents)))
                 .as("events that never occurred")
                 .doesNotContain(

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import coterie.replication.Node;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
@@ -28,6 +29,7 @@ import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
 /**
@@ -62,7 +64,11 @@ final class ExpiryWorkload {
     /** When each value was first known to be superseded or expired, by the value's name. */
     private final Map<String, Long> removedAtMillis = new TreeMap<>();
 
+    /** The latest expiry time that a touch of each key asked for, whatever its outcome. */
+    private final Map<Key, Long> touchedUntilMillis = new TreeMap<>();
+
     private int checkCount;
+    private int touchCount;
 
     ExpiryWorkload(SimulatedCluster cluster) {
         this.cluster = cluster;
@@ -119,7 +125,7 @@ final class ExpiryWorkload {
     }
 
     private void sendRandomRequest(Node node) {
-        switch (random.nextInt(12)) {
+        switch (random.nextInt(14)) {
             case 0, 1 -> writeOnce(node);
             case 2, 3, 4, 5, 6 -> {
                 if (!writeOnceKeys.isEmpty()) {
@@ -132,6 +138,8 @@ final class ExpiryWorkload {
             case 7, 8 -> update(node, key("hot" + random.nextInt(3)));
             case 9 -> transact(node);
             case 10 -> snapshot(node);
+            case 11 -> touchWriteOnceKey(node);
+            case 12 -> touch(node, key("hot" + random.nextInt(3)), _ -> {});
             default -> node.repair().startRound(_ -> {});
         }
     }
@@ -147,10 +155,11 @@ final class ExpiryWorkload {
         return Objects.requireNonNull(expiryMillisByName.get(name));
     }
 
-    private void checkReturnedValue(Value value, long requestMillis) {
+    private void checkReturnedValue(Key key, Value value, long requestMillis) {
         String name = NamedValues.nameOf(value);
+        long latestMillis = Math.max(expiryMillis(name), touchedUntilMillis.getOrDefault(key, 0L));
         require(
-                requestMillis <= expiryMillis(name) + 2 * CLOCK_ERROR_MILLIS,
+                requestMillis <= latestMillis + 2 * CLOCK_ERROR_MILLIS,
                 name + " was returned after its expiry");
         require(
                 requestMillis <= removedAtMillis.getOrDefault(name, Long.MAX_VALUE),
@@ -192,21 +201,67 @@ final class ExpiryWorkload {
         }
     }
 
+    /** Each key is touched at most once, so that an acknowledged touch decides its expiry. */
+    private void touchWriteOnceKey(Node node) {
+        writeOnceKeys.entrySet().stream()
+                .filter(entry ->
+                        entry.getKey().bytes()[0] == 'o'
+                                && !touchedUntilMillis.containsKey(entry.getKey()))
+                .findFirst()
+                .ifPresent(entry ->
+                        touch(
+                                node,
+                                entry.getKey(),
+                                millis -> expiryMillisByName.put(entry.getValue(), millis)));
+    }
+
+    private void touch(Node node, Key key, LongConsumer onTouched) {
+        long ttlMillis = random.nextLong(1_000, 40_000);
+        long expiryMillis = now() + ttlMillis;
+        touchedUntilMillis.merge(key, expiryMillis, Math::max);
+        PutRequest touch =
+                new PutRequest(
+                        key,
+                        new KeyWrite.Touch(node.clusterMillis() + ttlMillis),
+                        null,
+                        null,
+                        null,
+                        ReplicaCount.Symbolic.ALL,
+                        Quorum.Kind.STRICT,
+                        TIMEOUT_NANOS,
+                        null);
+        node.ordinaryKeys()
+                .put(
+                        touch,
+                        outcome -> {
+                            if (outcome instanceof WriteOutcome.Written) {
+                                touchCount++;
+                                onTouched.accept(expiryMillis);
+                            }
+                        });
+    }
+
     private void readWriteOnceKey(Node node, Key key) {
         String name = Objects.requireNonNull(writeOnceKeys.get(key));
         long requestMillis = now();
+        long expiryAtRequest = expiryMillis(name);
         Runnable checkAbsence =
-                () ->
-                        require(
-                                now() >= expiryMillis(name) - 2 * CLOCK_ERROR_MILLIS,
-                                name + " expired early");
+                () -> {
+                    long earliestMillis =
+                            Math.min(
+                                    expiryAtRequest,
+                                    touchedUntilMillis.getOrDefault(key, Long.MAX_VALUE));
+                    require(
+                            now() >= earliestMillis - 2 * CLOCK_ERROR_MILLIS,
+                            name + " expired early");
+                };
         if (key.bytes()[0] == 's') {
             node.strongKeys()
                     .execute(
                             new StrongRequest(key, StrongRequest.Read.READ, null, TIMEOUT_NANOS),
                             outcome -> {
                                 if (outcome instanceof StrongOutcome.Found found) {
-                                    checkReturnedValue(found.content(), requestMillis);
+                                    checkReturnedValue(key, found.content(), requestMillis);
                                 } else if (outcome instanceof StrongOutcome.Absent) {
                                     checkAbsence.run();
                                     removedAtMillis.putIfAbsent(name, now());
@@ -240,7 +295,8 @@ final class ExpiryWorkload {
                                 read.siblings()
                                         .values()
                                         .forEach(sibling ->
-                                                checkReturnedValue(sibling.value(), requestMillis));
+                                                checkReturnedValue(
+                                                        key, sibling.value(), requestMillis));
                                 listener.accept(read.siblings());
                             }
                         });
@@ -328,6 +384,10 @@ final class ExpiryWorkload {
                                                 + names);
                             }
                         });
+    }
+
+    int touchCount() {
+        return touchCount;
     }
 
     int checkCount() {
