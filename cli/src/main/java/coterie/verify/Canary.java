@@ -21,6 +21,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -77,6 +78,9 @@ public final class Canary {
     private final VerificationResults results;
     private final @Nullable MapChecker mapChecker;
 
+    /** One for each worker, or none. */
+    private final List<PlainClient> plainClients = new ArrayList<>();
+
     /**
      * Empty unless the change feed is checked. The copy of the ordinary keys comes first, then that
      * of the strong keys, if they are checked.
@@ -100,7 +104,7 @@ public final class Canary {
         this.strictBucket = majorityBucket(client, "strict");
         this.strongBucket = client.strongBucket(bucket, Codec.json(ChainChecker.Link.class));
         this.strongChains = newChains("strong", withStrong ? STRONG_KEYS : 0);
-        Set<Guarantee> guarantees = EnumSet.allOf(Guarantee.class);
+        Set<Guarantee> guarantees = EnumSet.complementOf(EnumSet.of(Guarantee.PLAIN_REQUESTS));
         if (!withStrong) {
             guarantees.remove(Guarantee.LINEARIZABLE);
         }
@@ -143,6 +147,20 @@ public final class Canary {
         Bucket<ChainChecker.Link> localBucket = majorityBucket(regionClient, "local");
         newChains("local-" + region, WORKERS)
                 .forEach(chain -> localChains.add(new LocalChain(chain, localBucket)));
+    }
+
+    /**
+     * Also checks requests without a context or a consistency header. Call it before the load.
+     *
+     * @param nodes a client for each node, which does not retry
+     */
+    public void addPlainClients(List<Coterie> nodes) {
+        results.addGuarantee(Guarantee.PLAIN_REQUESTS);
+        for (int worker = 0; worker < WORKERS; worker++) {
+            String prefix = runId + "-plain-" + worker + "-";
+            plainClients.add(
+                    new PlainClient(nodes, bucket, prefix, new SplittableRandom(), results));
+        }
     }
 
     private Bucket<ChainChecker.Link> majorityBucket(Coterie client, String quorum) {
@@ -202,6 +220,10 @@ public final class Canary {
 
     private void step(ChainChecker ownChain) {
         RandomGenerator random = ThreadLocalRandom.current();
+        if (!plainClients.isEmpty() && random.nextBoolean()) {
+            plainClients.get(strictChains.indexOf(ownChain)).step();
+            return;
+        }
         if (mapChecker != null && random.nextInt(4) == 0) {
             mapChecker.step();
             return;
@@ -337,15 +359,13 @@ public final class Canary {
                                 }));
         checkFeedCopies(keys, deadline);
         checkMaps(deadline);
-        if (acknowledgedByKey.values().stream().allMatch(Set::isEmpty)) {
-            results.recordSkippedCheck(Guarantee.DURABLE, NO_WRITE_REASON);
-        }
-        skipCheckIfNoWrites(Guarantee.NO_STALE_READS, strictChains);
-        skipCheckIfNoWrites(
-                Guarantee.NO_STALE_READS, localChains.stream().map(LocalChain::chain).toList());
-        skipCheckIfNoWrites(Guarantee.LINEARIZABLE, strongChains);
+        skipChecksWithoutWrites();
         if (results.hasPassed()) {
-            deleteKeys(keys);
+            deleteKeys(
+                    Stream.concat(
+                                    keys.stream(),
+                                    plainClients.stream().flatMap(plain -> plain.keys().stream()))
+                            .toList());
         }
         return results;
     }
@@ -385,6 +405,19 @@ public final class Canary {
                 checkEventually(
                         Guarantee.FEED_COMPLETE, deadline, () -> copy.describeDifference(key));
             }
+        }
+    }
+
+    private void skipChecksWithoutWrites() {
+        if (acknowledgedByKey.values().stream().allMatch(Set::isEmpty)) {
+            results.recordSkippedCheck(Guarantee.DURABLE, NO_WRITE_REASON);
+        }
+        skipCheckIfNoWrites(Guarantee.NO_STALE_READS, strictChains);
+        skipCheckIfNoWrites(
+                Guarantee.NO_STALE_READS, localChains.stream().map(LocalChain::chain).toList());
+        skipCheckIfNoWrites(Guarantee.LINEARIZABLE, strongChains);
+        if (!plainClients.isEmpty() && plainClients.stream().noneMatch(PlainClient::hasWritten)) {
+            results.recordSkippedCheck(Guarantee.PLAIN_REQUESTS, NO_WRITE_REASON);
         }
     }
 

@@ -2,6 +2,7 @@ package coterie.verify;
 
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -26,7 +27,8 @@ public final class VerificationResults {
         LINEARIZABLE("strong keys are linearizable"),
         CONVERGENT("replicas converge"),
         FEED_COMPLETE("a copy built from the change feed equals the bucket"),
-        MAP_UPDATES_MERGED("maps count each increment once, and keep adds and removals");
+        MAP_UPDATES_MERGED("maps count each increment once, and keep adds and removals"),
+        PLAIN_REQUESTS("plain writes, deletes, touches and listings do what they say");
 
         private final String description;
 
@@ -42,7 +44,11 @@ public final class VerificationResults {
     private final SortedMap<String, Long> failuresByCode = new TreeMap<>();
 
     VerificationResults(Set<Guarantee> guarantees) {
-        this.guarantees = guarantees;
+        this.guarantees = EnumSet.copyOf(guarantees);
+    }
+
+    synchronized void addGuarantee(Guarantee guarantee) {
+        guarantees.add(guarantee);
     }
 
     /**

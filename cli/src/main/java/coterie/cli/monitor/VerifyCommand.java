@@ -18,6 +18,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -86,6 +88,12 @@ public final class VerifyCommand implements Subcommand {
     @Option(names = "--maps", description = "also check the counters and sets of maps")
     private boolean withMaps;
 
+    @Option(
+            names = "--plain",
+            description =
+                    "also check requests without a context or a quorum; at most one node may be down")
+    private boolean withPlain;
+
     @Override
     public Integer call() {
         if (rate < 1 || rate > MAX_RATE) {
@@ -131,11 +139,54 @@ public final class VerifyCommand implements Subcommand {
                     .forEach((region, regionMembers) ->
                             addRegion(canary, urlClient, region, regionMembers, List.of(members)));
         }
+        if (withPlain) {
+            requireTouchInPlace(api);
+            canary.addPlainClients(nodesOfOneRegion(api, List.of(members)));
+        }
         long deadlineNanos = System.nanoTime() + duration.toNanos();
         canary.runLoad(rate, () -> System.nanoTime() - deadlineNanos < 0);
         VerificationResults results = canary.runFinalChecks(convergenceTimeout);
         results.reportLines().forEach(System.out::println);
         return results.hasPassed() ? 0 : 1;
+    }
+
+    /** No route reports whether the upgrade is final, but until then a touch creates a new dot. */
+    private void requireTouchInPlace(ApiClient api) {
+        String path = "/v1/kv/" + KeyParameters.percentEncode(bucket) + "/" + UUID.randomUUID();
+        ApiClient majority =
+                api.withHeader("Coterie-R", "quorum")
+                        .withHeader("Coterie-W", "quorum")
+                        .withHeader("Accept", ApiClient.OBJECT_DOCUMENT_TYPE);
+        majority.request("PUT", path, Map.of(), new byte[1]).requireSuccess();
+        List<String> dots = majority.getJson(path).findValuesAsText("dot");
+        ApiClient.ApiResponse touch =
+                majority.request("PATCH", path, Map.of("Coterie-TTL", "none"), null);
+        boolean isDotKept = majority.getJson(path).findValuesAsText("dot").equals(dots);
+        majority.request("DELETE", path, Map.of(), null).requireSuccess();
+        if (!isDotKept || touch.status() == 405) {
+            throw new ProblemException(
+                    "not-verified: --plain needs a cluster whose upgrade to 0.5.0 is final");
+        }
+        touch.requireSuccess();
+    }
+
+    /** Default quorums overlap only within a region. */
+    private List<Coterie> nodesOfOneRegion(ApiClient api, List<String> usableAddresses) {
+        Coterie withoutRetries = client.builder().attempts(1).build();
+        return api.status().membersByRegion().values().stream()
+                .map(members ->
+                        addressesOf(members, usableAddresses).map(withoutRetries::at).toList())
+                .filter(nodes -> !nodes.isEmpty())
+                .findFirst()
+                .orElse(List.of(withoutRetries));
+    }
+
+    private static Stream<String> addressesOf(
+            List<ClusterDocument.Member> members, List<String> usableAddresses) {
+        return members.stream()
+                .map(ClusterDocument.Member::http)
+                .filter(Objects::nonNull)
+                .filter(usableAddresses::contains);
     }
 
     private static void addRegion(
@@ -145,12 +196,7 @@ public final class VerifyCommand implements Subcommand {
             List<ClusterDocument.Member> members,
             List<String> usableAddresses) {
         if (members.stream().anyMatch(member -> member.partitions() > 0)) {
-            String[] addresses =
-                    members.stream()
-                            .map(ClusterDocument.Member::http)
-                            .filter(Objects::nonNull)
-                            .filter(usableAddresses::contains)
-                            .toArray(String[]::new);
+            String[] addresses = addressesOf(members, usableAddresses).toArray(String[]::new);
             canary.addRegion(region, addresses.length == 0 ? null : urlClient.at(addresses));
         }
     }
