@@ -19,8 +19,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
@@ -46,7 +44,7 @@ record Source(
         Set<String> references) {
 
     /** A declaration or block, with its location and length. */
-record SourceElement(String path, long line, String name, long lineCount) {}
+    record SourceElement(String path, long line, String name, long lineCount) {}
 
     static List<Source> parse(List<Path> files) {
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();

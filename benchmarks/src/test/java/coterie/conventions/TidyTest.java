@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Checks the style rules on every Java source of the repository, including tests. */
@@ -26,12 +25,18 @@ class TidyTest {
     @Test
     void linesAreAtMost120Columns() {
         List<String> violations = new ArrayList<>();
-for (Source source : SOURCES) { for (int line = 1; line <= source.lines().size(); line++) {
-String text = source.lines().get(line - 1);
-if (text.codePointCount(0, text.length()) > MAX_LINE_COLUMNS) { violations.add(source.path() + ":" + line + ": " + text.strip()); } } }
-assertThat(violations).isEmpty(); }
+        for (Source source : SOURCES) {
+            for (int line = 1; line <= source.lines().size(); line++) {
+                String text = source.lines().get(line - 1);
+                if (text.codePointCount(0, text.length()) > MAX_LINE_COLUMNS) {
+                    violations.add(source.path() + ":" + line + ": " + text.strip());
+                }
+            }
+        }
+        assertThat(violations).isEmpty();
+    }
 
-@Test
+    @Test
     void filesAreAtMost800Lines() {
         assertThat(
                         SOURCES.stream()
