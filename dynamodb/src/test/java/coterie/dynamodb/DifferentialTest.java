@@ -67,6 +67,7 @@ class DifferentialTest {
         int successes = 0;
         for (int seed = 0; seed < REQUESTS && differences.size() < 20; seed++) {
             RandomRequests.Request request = new RandomRequests(new SplittableRandom(seed)).next();
+            createItemBeforeRemoval(dynalite, request);
             JsonNode coterieResponse =
                     normalize(request, cluster.call(request.operation(), request.body()));
             JsonNode dynaliteResponse =
@@ -87,6 +88,20 @@ class DifferentialTest {
         }
         assertThat(differences).isEmpty();
         assertThat(successes).isBetween(REQUESTS / 3, 2 * REQUESTS / 3);
+    }
+
+    /** Unlike DynamoDB, dynalite creates a missing item for an expression that only removes. */
+    private void createItemBeforeRemoval(URI dynalite, RandomRequests.Request request)
+            throws IOException {
+        if (request.body()
+                .path("UpdateExpression")
+                .asText()
+                .matches("(?is)(?!.*\\b(SET|ADD) ).+")) {
+            ObjectNode emptyUpdate = request.body().deepCopy();
+            emptyUpdate.retain("TableName", "Key");
+            cluster.call("UpdateItem", emptyUpdate);
+            send(dynalite, "UpdateItem", emptyUpdate);
+        }
     }
 
     private static ObjectNode send(URI dynalite, String operation, JsonNode body)

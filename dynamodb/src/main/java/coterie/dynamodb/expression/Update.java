@@ -47,9 +47,6 @@ public record Update(Map<DocumentPath, Action> actions, PathTree targets, boolea
 
     /** Returns the updated item. If the old one is absent, the update starts from the key. */
     public Item apply(Item old, Item key) {
-        if (old.isEmpty() && !createsItem()) {
-            return old;
-        }
         Evaluator evaluator = new Evaluator(old.isEmpty() ? key : old);
         Map<DocumentPath, AttributeValue> operands = new HashMap<>();
         long assignedBytes = 0;
@@ -71,12 +68,12 @@ public record Update(Map<DocumentPath, Action> actions, PathTree targets, boolea
         if (updated.depth() > AttributeValue.MAX_DEPTH) {
             throw validation("Nesting Levels have exceeded supported limits");
         }
-        return updated;
+        return old.isEmpty() && !createsItem() ? old : updated;
     }
 
+    /** An update that only removes creates no item, but its paths must still be valid. */
     private boolean createsItem() {
-        return !isLegacy
-                || actions.isEmpty()
+        return actions.isEmpty()
                 || actions.values().stream()
                         .anyMatch(action -> action.kind() == Kind.SET || action.kind() == Kind.ADD);
     }
