@@ -39,6 +39,7 @@ import coterie.ring.Topology;
 import coterie.storage.ShardMap;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -131,6 +132,9 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         this.firstShard = shards.first();
         this.repair = new NodeRepair(shards);
         this.metadataLog = metadataLog;
+        if (metadataLog != null) {
+            firstShard.reporting().setCheckHandler(new BucketChecks(shards, metadataLog));
+        }
         this.diskId = new LocalDiskId(shardList);
         this.reachability = new Reachability(this, firstShard);
         Environment environment = firstShard.context().environment();
@@ -215,6 +219,22 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         } else {
             shards.postToComponent(
                     metadataLog, log -> log.propose(command, timeoutNanos, listener));
+        }
+    }
+
+    @Override
+    public void changeBucket(
+            Command.OnBucket command,
+            long timeoutNanos,
+            BiConsumer<ProposalResult, Boolean> listener) {
+        if (metadataLog == null) {
+            ClusterChanges.super.changeBucket(command, timeoutNanos, listener);
+        } else {
+            shards.postToComponent(
+                    metadataLog,
+                    log ->
+                            new BucketChange(firstShard.context(), log, command, timeoutNanos)
+                                    .start(listener));
         }
     }
 

@@ -60,7 +60,11 @@ final class Shards {
         return byHash(request.bucket().hashCode());
     }
 
-    private Shard of(PartitionId partition) {
+    int partitionCount() {
+        return partitioner.partitions();
+    }
+
+    Shard of(PartitionId partition) {
         return shards.get(shardMap.shardOf(partition));
     }
 

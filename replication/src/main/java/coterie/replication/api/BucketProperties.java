@@ -1,6 +1,8 @@
 package coterie.replication.api;
 
 import coterie.storage.StoredRecord;
+import java.util.Set;
+import java.util.function.Function;
 
 /**
  * A bucket's settings, which apply unless a request overrides them.
@@ -20,6 +22,8 @@ import coterie.storage.StoredRecord;
  *     was last raised, or 0. Those cursors stay expired, because tombstones that they have not
  *     reached may have been purged
  * @param overwrite whether a write without a context replaces what a read would return
+ * @param emptinessCheckId identifies the check that may clear {@code earlierN}, or 0. A change of n
+ *     cancels the check
  */
 public record BucketProperties(
         int n,
@@ -32,7 +36,8 @@ public record BucketProperties(
         long changesMillis,
         long feedId,
         long oldestCursorMillis,
-        boolean overwrite) {
+        boolean overwrite,
+        long emptinessCheckId) {
     /** The shortest time to live. */
     public static final long MIN_TTL_MILLIS = 1_000;
 
@@ -48,6 +53,18 @@ public record BucketProperties(
         SIBLINGS,
         /** A read returns the value with the latest timestamp, as assigned by its coordinator. */
         LAST_WRITE_WINS
+    }
+
+    /** The properties that a client can set. The ordinals are stored: append only. */
+    public enum Name {
+        N,
+        R,
+        W,
+        QUORUM,
+        CONFLICT,
+        TTL,
+        CHANGES,
+        OVERWRITE
     }
 
     /** The properties of a bucket that was never configured. */
@@ -82,12 +99,15 @@ public record BucketProperties(
         if (kind == Quorum.Kind.SESSION) {
             throw new IllegalArgumentException("only a request can ask for a session");
         }
+        if (earlierN.isEmpty()) {
+            emptinessCheckId = 0;
+        }
     }
 
     /** Creates properties with no earlier n, time to live or change feed. */
     public BucketProperties(
             int n, ReplicaCount r, ReplicaCount w, Quorum.Kind kind, Conflict conflict) {
-        this(n, r, w, kind, conflict, ReplicationFactors.NONE, 0, 0, 0, 0, false);
+        this(n, r, w, kind, conflict, ReplicationFactors.NONE, 0, 0, 0, 0, false, 0);
     }
 
     /** Returns a copy with these previous values of n, excluding the current value. */
@@ -103,7 +123,8 @@ public record BucketProperties(
                 changesMillis,
                 feedId,
                 oldestCursorMillis,
-                overwrite);
+                overwrite,
+                emptinessCheckId);
     }
 
     /** Returns a copy with this default time to live, where 0 means none. */
@@ -119,7 +140,8 @@ public record BucketProperties(
                 changesMillis,
                 feedId,
                 oldestCursorMillis,
-                overwrite);
+                overwrite,
+                emptinessCheckId);
     }
 
     /** Returns a copy with this change feed retention and id, where 0 ms means no feed. */
@@ -135,7 +157,8 @@ public record BucketProperties(
                 millis,
                 millis == 0 ? 0 : id,
                 0,
-                overwrite);
+                overwrite,
+                emptinessCheckId);
     }
 
     public BucketProperties withOldestCursor(long millis) {
@@ -150,7 +173,8 @@ public record BucketProperties(
                 changesMillis,
                 feedId,
                 millis,
-                overwrite);
+                overwrite,
+                emptinessCheckId);
     }
 
     public BucketProperties withOverwrite(boolean isOn) {
@@ -165,7 +189,43 @@ public record BucketProperties(
                 changesMillis,
                 feedId,
                 oldestCursorMillis,
-                isOn);
+                isOn,
+                emptinessCheckId);
+    }
+
+    public BucketProperties withEmptinessCheck(long id) {
+        return new BucketProperties(
+                n,
+                r,
+                w,
+                kind,
+                conflict,
+                earlierN,
+                ttlMillis,
+                changesMillis,
+                feedId,
+                oldestCursorMillis,
+                overwrite,
+                id);
+    }
+
+    /**
+     * Returns the settable properties, of which the named ones come from {@code values}.
+     *
+     * @throws IllegalArgumentException if r or w would exceed n
+     */
+    public BucketProperties patched(Set<Name> names, BucketProperties values) {
+        Function<Name, BucketProperties> source = name -> names.contains(name) ? values : this;
+        BucketProperties feed = source.apply(Name.CHANGES);
+        return new BucketProperties(
+                        source.apply(Name.N).n,
+                        source.apply(Name.R).r,
+                        source.apply(Name.W).w,
+                        source.apply(Name.QUORUM).kind,
+                        source.apply(Name.CONFLICT).conflict)
+                .withTtl(source.apply(Name.TTL).ttlMillis)
+                .withFeed(feed.changesMillis, feed.feedId)
+                .withOverwrite(source.apply(Name.OVERWRITE).overwrite);
     }
 
     /** The timestamp of the oldest feed cursor that is still valid at the given cluster time. */

@@ -4,6 +4,7 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.ring.NodeId;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /** Changes the cluster metadata through one node. Thread-safe. */
@@ -16,6 +17,19 @@ public interface ClusterChanges {
      * @param listener receives the result once, on a shard's mailbox
      */
     void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener);
+
+    /**
+     * Like {@link #propose}, but a committed command is reported only once it is in force on every
+     * reachable member, or at the timeout. An empty bucket also loses its earlier values of n.
+     *
+     * @param listener also receives whether some member has not confirmed a committed command
+     */
+    default void changeBucket(
+            Command.OnBucket command,
+            long timeoutNanos,
+            BiConsumer<ProposalResult, Boolean> listener) {
+        propose(command, timeoutNanos, result -> listener.accept(result, false));
+    }
 
     /** The log's leader and voters, as far as this node knows. */
     MetadataLogView metadataLog();

@@ -166,7 +166,8 @@ public final class MetadataLog {
         }
     }
 
-    private boolean hasCapacity() {
+    /** False while too many inputs wait for the disk. */
+    public boolean hasCapacity() {
         return awaitingDisk.size() < MAX_AWAITING_DISK;
     }
 
@@ -245,7 +246,7 @@ public final class MetadataLog {
     }
 
     /** The first slot that this node has not learned. */
-    LogSlot nextSlot() {
+    public LogSlot nextSlot() {
         return log.nextSlot();
     }
 

@@ -20,9 +20,24 @@ public final class MemberReportService implements ReportService {
     private Reporter reporter =
             (_, listener) -> listener.accept(Report.unavailable(ReplicaState.FAILED));
 
+    private CheckHandler checkHandler = (_, _, _) -> false;
+
+    /** Serves the topics with which a member checks this node, instead of the reporter. */
+    public interface CheckHandler {
+        /**
+         * Returns false if the topic is not a check. Otherwise calls the listener on any thread.
+         */
+        boolean tryServe(NodeId from, String topic, Consumer<Report> listener);
+    }
+
     public MemberReportService(ShardContext shard, Mailbox mailbox) {
         this.shard = shard;
         this.mailbox = mailbox;
+    }
+
+    /** Call this before the node starts. */
+    public void setCheckHandler(CheckHandler handler) {
+        checkHandler = handler;
     }
 
     @Override
@@ -44,9 +59,11 @@ public final class MemberReportService implements ReportService {
 
     /** Responds to a member, which may be this node. */
     public void serve(NodeId from, ReportRequest request) {
-        reporter.report(
-                request.topic(),
-                report -> mailbox.post(() -> shard.reply(from, reply(from, request.id(), report))));
+        Consumer<Report> listener =
+                report -> mailbox.post(() -> shard.reply(from, reply(from, request.id(), report)));
+        if (!checkHandler.tryServe(from, request.topic(), listener)) {
+            reporter.report(request.topic(), listener);
+        }
     }
 
     private PeerReply reply(NodeId to, long id, Report report) {

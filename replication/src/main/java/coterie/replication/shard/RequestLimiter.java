@@ -1,6 +1,8 @@
 package coterie.replication.shard;
 
 import coterie.replication.api.Failure;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -9,12 +11,18 @@ import java.util.function.Consumer;
  */
 public final class RequestLimiter {
 
+    private static final int MAX_DRAIN_WAITERS = 1_024;
+
     private final ShardDependencies dependencies;
     private final NodeSettings settings;
     private final BackgroundBudget budget;
     private final RecordMemoryUsage recordMemory;
     private final StoragePositionReporter positionReporter;
+    private final List<Runnable> drainWaiters = new ArrayList<>(0);
     private int requestsInFlight;
+    private int drainGeneration;
+    private int requestsOfThisGeneration;
+    private int requestsOfEarlierGenerations;
 
     RequestLimiter(
             ShardDependencies dependencies,
@@ -49,12 +57,41 @@ public final class RequestLimiter {
      */
     public <T> Consumer<T> releaseOnCompletion(Consumer<T> listener) {
         long startNanos = dependencies.environment().nanos();
+        int generation = drainGeneration;
+        requestsOfThisGeneration++;
         return outcome -> {
             requestsInFlight--;
             budget.recordClientLatency(dependencies.environment().nanos() - startNanos);
             positionReporter.beforeResponseToClient();
             listener.accept(outcome);
+            if (generation == drainGeneration) {
+                requestsOfThisGeneration--;
+            } else {
+                requestsOfEarlierGenerations--;
+                notifyIfDrained();
+            }
         };
+    }
+
+    /**
+     * Runs the task once all requests that are now in flight have completed. If too many tasks
+     * wait, it never runs.
+     */
+    public void onceDrained(Runnable task) {
+        if (drainWaiters.size() < MAX_DRAIN_WAITERS) {
+            drainWaiters.add(task);
+            drainGeneration++;
+            requestsOfEarlierGenerations += requestsOfThisGeneration;
+            requestsOfThisGeneration = 0;
+            notifyIfDrained();
+        }
+    }
+
+    private void notifyIfDrained() {
+        if (requestsOfEarlierGenerations == 0) {
+            drainWaiters.forEach(dependencies.mailbox()::post);
+            drainWaiters.clear();
+        }
     }
 
     /** The requests in flight relative to the limit, scaled to 0 to 255. */

@@ -121,6 +121,11 @@ public record ClusterMetadata(
             case Command.Cancel _ -> applyRingChangeResult(membership.cancel(), addresses);
             case Command.SetBucket set -> set(set);
             case Command.RemoveBucket remove -> removeBucket(remove);
+            case Command.PatchBucket patch -> patchBucket(patch);
+            case Command.BeginEmptinessCheck check ->
+                    replaceBucket(
+                            check.bucket(), bucket(check.bucket()).withEmptinessCheck(check.id()));
+            case Command.ClearEarlierN clear -> clearEarlierN(clear);
             case Command.Dropped dropped ->
                     with(
                             membership.withDropCompleted(dropped.member(), dropped.since()),
@@ -266,7 +271,9 @@ public record ClusterMetadata(
                         .withEarlierN(
                                 tracksEarlierN
                                         ? before.earlierN().with(before.n())
-                                        : ReplicationFactors.NONE));
+                                        : ReplicationFactors.NONE)
+                        .withEmptinessCheck(
+                                requested.n() == before.n() ? before.emptinessCheckId() : 0));
         ClusterVersion next = requested.hasTtlOrFeed() ? version.max(ClusterVersion.V0_3) : version;
         if (requested.overwrite()) {
             next = next.max(ClusterVersion.V0_5);
@@ -274,6 +281,37 @@ public record ClusterMetadata(
         return new CommandResult(
                 new ClusterMetadata(
                         membership, addresses, changed, id, strong, credentials, lease, next),
+                null);
+    }
+
+    private CommandResult patchBucket(Command.PatchBucket patch) {
+        Command.SetBucket values = patch.values();
+        BucketProperties patched;
+        try {
+            patched = bucket(patch.bucket()).patched(patch.names(), values.properties());
+        } catch (IllegalArgumentException e) {
+            return rejected(Reason.INVALID, String.valueOf(e.getMessage()));
+        }
+        return set(
+                new Command.SetBucket(
+                        patch.bucket(), patched, values.forgets(), values.atMillis()));
+    }
+
+    private CommandResult clearEarlierN(Command.ClearEarlierN clear) {
+        BucketProperties current = bucket(clear.bucket());
+        return current.emptinessCheckId() == clear.checkId()
+                        && clear.at().equals(membership.epoch())
+                        && membership.pendingChange() == null
+                ? replaceBucket(clear.bucket(), current.withEarlierN(ReplicationFactors.NONE))
+                : unchanged();
+    }
+
+    private CommandResult replaceBucket(String name, BucketProperties properties) {
+        TreeMap<String, BucketProperties> changed = new TreeMap<>(buckets);
+        changed.replace(name, properties);
+        return new CommandResult(
+                new ClusterMetadata(
+                        membership, addresses, changed, id, strong, credentials, lease, version),
                 null);
     }
 

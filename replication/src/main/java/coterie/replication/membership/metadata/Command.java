@@ -7,6 +7,7 @@ import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.RingChange;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** An entry of the metadata log. Its effect depends on the entries before it. */
@@ -105,6 +106,11 @@ public sealed interface Command {
     /** Cancels the ring change in progress. */
     record Cancel() implements Command {}
 
+    /** A command that changes one bucket. */
+    sealed interface OnBucket extends Command {
+        String bucket();
+    }
+
     /**
      * Sets all properties of a bucket.
      *
@@ -113,7 +119,7 @@ public sealed interface Command {
      *     raised keeps its cursors. It requires {@link ClusterVersion#V0_4}
      */
     record SetBucket(String bucket, BucketProperties properties, boolean forgets, long atMillis)
-            implements Command {
+            implements OnBucket {
 
         /** Creates a command without a request time. */
         public SetBucket(String bucket, BucketProperties properties, boolean forgets) {
@@ -132,7 +138,32 @@ public sealed interface Command {
      *
      * @param forgets whether the earlier values of n are removed too
      */
-    record RemoveBucket(String bucket, boolean forgets) implements Command {}
+    record RemoveBucket(String bucket, boolean forgets) implements OnBucket {}
+
+    /**
+     * Sets the named properties. The others keep the values that they have when the command is
+     * applied, so concurrent patches all take effect. It requires {@link ClusterVersion#V0_5}.
+     */
+    record PatchBucket(Set<BucketProperties.Name> names, SetBucket values) implements OnBucket {
+        @Override
+        public String bucket() {
+            return values.bucket();
+        }
+    }
+
+    /**
+     * Records that a node is about to check that a bucket is empty. It requires {@link
+     * ClusterVersion#V0_5}.
+     *
+     * @param id random, and not 0
+     */
+    record BeginEmptinessCheck(String bucket, long id) implements OnBucket {}
+
+    /**
+     * Clears the earlier values of n of a bucket that was found empty. It does nothing if n or the
+     * ring has changed since the check began, because the check may then have missed keys.
+     */
+    record ClearEarlierN(String bucket, long checkId, Epoch at) implements OnBucket {}
 
     /**
      * Records that a member has dropped the data that it no longer replicates after a ring change.

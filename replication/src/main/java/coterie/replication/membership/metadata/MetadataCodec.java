@@ -11,8 +11,10 @@ import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +50,9 @@ public final class MetadataCodec {
     /** Adds the time of the oldest valid cursor to each bucket that has a change feed. */
     private static final int STATE_FORMAT_WITH_OLDEST_CURSOR = 6;
 
+    /** Adds the id of the emptiness check to each bucket that has an earlier n. */
+    private static final int STATE_FORMAT_WITH_EMPTINESS_CHECK = 7;
+
     public static final int COMMAND_FORMAT = 1;
 
     private static final int BEGIN = 1;
@@ -72,6 +77,9 @@ public final class MetadataCodec {
     private static final int SET_BUCKET_EXTENDED = 20;
     private static final int UPGRADE = 21;
     private static final int SET_BUCKET_WITH_TIME = 22;
+    private static final int PATCH_BUCKET = 23;
+    private static final int BEGIN_EMPTINESS_CHECK = 24;
+    private static final int CLEAR_EARLIER_N = 25;
 
     /**
      * A symbolic replica count, such as "quorum", is encoded as {@link #FIRST_SYMBOLIC_COUNT} plus
@@ -128,6 +136,10 @@ public final class MetadataCodec {
                     }
                     if (format >= STATE_FORMAT_WITH_OLDEST_CURSOR && properties.feedId() != 0) {
                         out.varint(properties.oldestCursorMillis());
+                    }
+                    if (format >= STATE_FORMAT_WITH_EMPTINESS_CHECK
+                            && !properties.earlierN().isEmpty()) {
+                        out.u64(properties.emptinessCheckId());
                     }
                 });
         if (format >= STATE_FORMAT_WITH_ID) {
@@ -207,6 +219,9 @@ public final class MetadataCodec {
             if (format >= STATE_FORMAT_WITH_OLDEST_CURSOR && properties.feedId() != 0) {
                 properties = properties.withOldestCursor(in.varint());
             }
+            if (format >= STATE_FORMAT_WITH_EMPTINESS_CHECK && !properties.earlierN().isEmpty()) {
+                properties = properties.withEmptinessCheck(in.u64());
+            }
             buckets.put(name, properties);
         }
         return buckets;
@@ -244,13 +259,12 @@ public final class MetadataCodec {
             case Command.SetMembers set -> put(out, set);
             case Command.SetLease set -> put(out, set);
             case Command.Upgrade upgrade -> put(out, upgrade);
-            case Command.RemoveBucket remove -> put(out, remove);
             case Command.Advance advance -> {
                 out.u8(ADVANCE);
                 MembershipCodec.put(out, advance.from());
             }
             case Command.Cancel _ -> out.u8(CANCEL);
-            case Command.SetBucket set -> put(out, set);
+            case Command.OnBucket onBucket -> putBucketCommand(out, onBucket);
             case Command.Dropped dropped -> {
                 out.u8(DROPPED);
                 out.text(dropped.member().value());
@@ -328,11 +342,14 @@ public final class MetadataCodec {
                             readProperties(in),
                             kind == SET_BUCKET_CLEARING_EARLIER_N);
             case SET_BUCKET_EXTENDED, SET_BUCKET_WITH_TIME ->
-                    new Command.SetBucket(
-                            readBucketName(in),
-                            readTtlAndFeed(in, readProperties(in)),
-                            in.u8() != 0,
-                            kind == SET_BUCKET_WITH_TIME ? in.u64() : 0);
+                    readExtendedSetBucket(in, kind == SET_BUCKET_WITH_TIME);
+            case PATCH_BUCKET ->
+                    new Command.PatchBucket(readNames(in), readExtendedSetBucket(in, true));
+            case BEGIN_EMPTINESS_CHECK ->
+                    new Command.BeginEmptinessCheck(readBucketName(in), in.u64());
+            case CLEAR_EARLIER_N ->
+                    new Command.ClearEarlierN(
+                            readBucketName(in), in.u64(), MembershipCodec.readEpoch(in));
             case DROPPED ->
                     new Command.Dropped(new NodeId(in.text()), MembershipCodec.readEpoch(in));
             case RELOCATE -> new Command.Relocate(new NodeId(in.text()), readAddress(in));
@@ -386,9 +403,46 @@ public final class MetadataCodec {
         set.each().forEach(update -> put(out, update));
     }
 
-    private static void put(Output out, Command.RemoveBucket remove) {
-        out.u8(remove.forgets() ? REMOVE_BUCKET_AND_EARLIER_N : REMOVE_BUCKET);
-        out.text(remove.bucket());
+    private static void putBucketCommand(Output out, Command.OnBucket command) {
+        switch (command) {
+            case Command.SetBucket set -> put(out, set);
+            case Command.RemoveBucket remove -> {
+                out.u8(remove.forgets() ? REMOVE_BUCKET_AND_EARLIER_N : REMOVE_BUCKET);
+                out.text(remove.bucket());
+            }
+            case Command.PatchBucket patch -> {
+                out.u8(PATCH_BUCKET);
+                out.u8(patch.names().stream().mapToInt(name -> 1 << name.ordinal()).sum());
+                putFields(out, patch.values(), true, true);
+            }
+            case Command.BeginEmptinessCheck check -> {
+                out.u8(BEGIN_EMPTINESS_CHECK);
+                out.text(check.bucket());
+                out.u64(check.id());
+            }
+            case Command.ClearEarlierN clear -> {
+                out.u8(CLEAR_EARLIER_N);
+                out.text(clear.bucket());
+                out.u64(clear.checkId());
+                MembershipCodec.put(out, clear.at());
+            }
+        }
+    }
+
+    private static Set<BucketProperties.Name> readNames(Input in) throws MalformedException {
+        int bits = in.u8();
+        Set<BucketProperties.Name> names = EnumSet.allOf(BucketProperties.Name.class);
+        names.removeIf(name -> (bits & (1 << name.ordinal())) == 0);
+        return names;
+    }
+
+    private static Command.SetBucket readExtendedSetBucket(Input in, boolean hasTime)
+            throws MalformedException {
+        return new Command.SetBucket(
+                readBucketName(in),
+                readTtlAndFeed(in, readProperties(in)),
+                in.u8() != 0,
+                hasTime ? in.u64() : 0);
     }
 
     private static void put(Output out, Command.SetBucket set) {
@@ -399,6 +453,11 @@ public final class MetadataCodec {
         } else {
             out.u8(set.forgets() ? SET_BUCKET_CLEARING_EARLIER_N : SET_BUCKET);
         }
+        putFields(out, set, isExtended, hasTime);
+    }
+
+    private static void putFields(
+            Output out, Command.SetBucket set, boolean isExtended, boolean hasTime) {
         out.text(set.bucket());
         put(out, set.properties());
         if (isExtended) {

@@ -39,7 +39,7 @@ class ClusterVersionTest {
     }
 
     @Test
-    void metadataFormat7DiffersFromFormat6OnlyInItsNumber() {
+    void withoutBucketsFormat7DiffersFromFormat6OnlyInItsNumber() {
         byte[] bytes = MetadataCodec.encode(INITIAL.upgradedTo(ClusterVersion.V0_4));
         bytes[0] = 7;
 

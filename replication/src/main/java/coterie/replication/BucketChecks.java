@@ -1,0 +1,96 @@
+package coterie.replication;
+
+import coterie.replication.api.ReportService.Report;
+import coterie.replication.membership.MetadataLog;
+import coterie.replication.report.MemberReportService;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.storage.DeletedRun;
+import coterie.storage.KeyRange;
+import coterie.storage.RangeScan;
+import coterie.storage.StorageEngine;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Serves a member's checks for a {@link BucketChange}. They travel as topics of reports, which an
+ * older release rejects as unsupported.
+ */
+record BucketChecks(Shards shards, MetadataLog log) implements MemberReportService.CheckHandler {
+
+    /** With a slot: every shard uses the metadata of all earlier slots. */
+    static final String APPLIED = "applied:";
+
+    /** Like {@link #APPLIED}, and all requests that used older metadata have completed. */
+    static final String DRAINED = "drained:";
+
+    /** With a bucket: the node has no record of its ordinary keys, not even a tombstone. */
+    static final String EMPTY = "empty:";
+
+    static final String YES = "yes";
+    static final String NO = "no";
+    static final String RETRY = "retry";
+
+    private static final Pattern SLOT_CHECK =
+            Pattern.compile("(" + APPLIED + "|" + DRAINED + ")([0-9]{1,18})");
+
+    @Override
+    public boolean tryServe(NodeId from, String topic, Consumer<Report> listener) {
+        Consumer<String> reply = text -> listener.accept(Report.of(text));
+        if (topic.startsWith(EMPTY) && Key.isClientBucket(topic.substring(EMPTY.length()))) {
+            checkEmpty(topic.substring(EMPTY.length()), 0, reply);
+            return true;
+        }
+        Matcher check = SLOT_CHECK.matcher(topic);
+        if (!check.matches()) {
+            return false;
+        }
+        if (log.nextSlot().number() < Long.parseLong(check.group(2)) || !log.hasCapacity()) {
+            log.catchUp(from);
+            reply.accept(RETRY);
+        } else {
+            log.onceDurable(
+                    () -> visitShards(0, topic.startsWith(DRAINED), () -> reply.accept(YES)));
+        }
+        return true;
+    }
+
+    /**
+     * Follows the metadata, which {@link Node#adopt} passes through the shards in the same order.
+     */
+    private void visitShards(int index, boolean drains, Runnable onDone) {
+        if (index == shards.size()) {
+            onDone.run();
+            return;
+        }
+        Shard shard = shards.get(index);
+        Runnable next = () -> visitShards(index + 1, drains, onDone);
+        shard.post(drains ? () -> shard.context().requestLimiter().onceDrained(next) : next);
+    }
+
+    private void checkEmpty(String bucket, int partition, Consumer<String> reply) {
+        if (partition == shards.partitionCount()) {
+            reply.accept(YES);
+            return;
+        }
+        KeyRange keys =
+                new KeyRange(bucket, PartitionId.of(partition), new byte[0], null, null, false);
+        RangeScan.OfRecords scan = new RangeScan.OfRecords(keys, 1, 1, DeletedRun.DISABLED);
+        Shard shard = shards.of(keys.partition());
+        StorageEngine engine = shard.context().engine();
+        shard.post(() ->
+                engine.scan(
+                        scan,
+                        page -> {
+                            if (page == null) {
+                                reply.accept(engine.isStopped() ? NO : RETRY);
+                            } else if (page.entries().isEmpty() && page.resumeAfter() == null) {
+                                checkEmpty(bucket, partition + 1, reply);
+                            } else {
+                                reply.accept(NO);
+                            }
+                        }));
+    }
+}

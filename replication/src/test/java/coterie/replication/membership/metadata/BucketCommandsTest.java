@@ -1,0 +1,89 @@
+package coterie.replication.membership.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.BucketProperties.Name;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReplicaCount;
+import coterie.ring.Epoch;
+import coterie.ring.Member;
+import coterie.ring.NodeId;
+import coterie.ring.Ring;
+import coterie.ring.property.Property;
+import coterie.storage.binary.MalformedException;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Test;
+
+/** Patches of bucket properties, and the conditions for clearing an earlier n. */
+class BucketCommandsTest {
+
+    private static final Command BEGIN = new Command.BeginEmptinessCheck("b", 7);
+    private static final Command CLEAR = new Command.ClearEarlierN("b", 7, Epoch.FIRST);
+
+    /** Passes every command and state through the codec. */
+    private static BucketProperties after(Command... commands) throws MalformedException {
+        ClusterMetadata state =
+                ClusterMetadata.initial(Ring.initial(List.of(Member.of(new NodeId("n1"))), 8))
+                        .apply(new Command.SetStrongCopies(3))
+                        .state()
+                        .upgradedTo(ClusterVersion.V0_5);
+        for (Command command : commands) {
+            assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(command)))
+                    .isEqualTo(command);
+            state = state.apply(command).state();
+            assertThat(MetadataCodec.decodeState(MetadataCodec.encode(state))).isEqualTo(state);
+        }
+        return state.bucket("b");
+    }
+
+    private static Command.SetBucket setN(int n) {
+        return new Command.SetBucket(
+                "b",
+                new BucketProperties(
+                                n,
+                                ReplicaCount.Symbolic.ONE,
+                                ReplicaCount.Symbolic.ALL,
+                                Quorum.Kind.STRICT,
+                                BucketProperties.Conflict.LAST_WRITE_WINS)
+                        .withTtl(1_000)
+                        .withFeed(3_600_000, 1)
+                        .withOverwrite(true));
+    }
+
+    private static EnumSet<Name> someNames(RandomGenerator random) {
+        EnumSet<Name> names = EnumSet.allOf(Name.class);
+        names.removeIf(_ -> random.nextBoolean());
+        return names;
+    }
+
+    @Test
+    void aPatchTakesTheNamedPropertiesAndKeepsTheOthers() {
+        Property.forAll(
+                300,
+                BucketCommandsTest::someNames,
+                names -> {
+                    Command.SetBucket defaults =
+                            new Command.SetBucket("b", BucketProperties.DEFAULT);
+                    Set<Name> others = EnumSet.complementOf(names);
+                    Command patch = new Command.PatchBucket(names, setN(5));
+
+                    assertThat(after(patch, new Command.PatchBucket(others, setN(5))))
+                            .isEqualTo(after(setN(5)));
+                    assertThat(after(patch, new Command.PatchBucket(others, defaults)))
+                            .isEqualTo(after(patch));
+                });
+    }
+
+    @Test
+    void aChangeOfNOrOfTheRingCancelsAnEmptinessCheck() throws MalformedException {
+        assertThat(after(setN(5), BEGIN, setN(5), CLEAR).earlierN().values()).isEmpty();
+        assertThat(after(setN(5), BEGIN, setN(3), setN(5), CLEAR).earlierN().values())
+                .containsExactly(3);
+        Command newEpoch = new Command.NewGeneration(Epoch.FIRST.next());
+        assertThat(after(setN(5), BEGIN, newEpoch, CLEAR).earlierN().values()).containsExactly(3);
+    }
+}

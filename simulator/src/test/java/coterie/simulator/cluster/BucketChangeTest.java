@@ -1,0 +1,149 @@
+package coterie.simulator.cluster;
+
+import static coterie.simulator.cluster.FourNodeCluster.KEY;
+import static coterie.simulator.cluster.FourNodeCluster.TIMEOUT_NANOS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.membership.ProposalResult;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.transport.message.ConsensusMessage;
+import coterie.replication.transport.message.WriteRequest;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Tombstone;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** When changed bucket properties are in force, and when the earlier n is cleared. */
+class BucketChangeTest {
+
+    private static final Command.OnBucket SET_N =
+            new Command.PatchBucket(
+                    Set.of(BucketProperties.Name.N),
+                    new Command.SetBucket(
+                            KEY.bucket(),
+                            new BucketProperties(
+                                    1,
+                                    ReplicaCount.Symbolic.ONE,
+                                    ReplicaCount.Symbolic.ONE,
+                                    Quorum.Kind.STRICT,
+                                    BucketProperties.Conflict.SIBLINGS)));
+
+    private final FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE);
+
+    BucketChangeTest() {
+        Command upgrade =
+                new Command.Upgrade(ClusterVersion.V0_5, cluster.node(0).topology().epoch());
+        cluster.sendAndAwait(
+                listener -> cluster.node(0).propose(upgrade, TIMEOUT_NANOS, listener::accept));
+    }
+
+    /** Returns whether the result is partial. */
+    private boolean setN() {
+        return (Boolean)
+                cluster.sendAndAwait(listener ->
+                        cluster.node(0)
+                                .changeBucket(
+                                        SET_N,
+                                        TIMEOUT_NANOS,
+                                        (result, isPartial) -> {
+                                            assertThat(result)
+                                                    .isInstanceOf(ProposalResult.Committed.class);
+                                            listener.accept(isPartial);
+                                        }));
+    }
+
+    private BucketProperties propertiesOn(int node) {
+        return cluster.node(node).metadata().bucket(KEY.bucket());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void aChangeWaitsForAMemberThatMissedIt(int node) {
+        long healedAt = cluster.simulation.scheduler().now() + 500 * Scenario.MILLIS;
+        cluster.interceptor.dropFilter =
+                (to, message) ->
+                        message instanceof ConsensusMessage
+                                && to.equals(cluster.machines.get(node).id())
+                                && cluster.simulation.scheduler().now() < healedAt;
+
+        assertThat(setN()).isFalse();
+
+        assertThat(propertiesOn(node).n()).isEqualTo(1);
+        assertThat(propertiesOn(node).earlierN().values()).isEmpty();
+    }
+
+    @Test
+    void withAMemberDownAChangeIsPartialAndKeepsTheEarlierNUntilItIsRepeated() {
+        cluster.machines.get(3).crash();
+        cluster.advanceMillis(6_000);
+
+        assertThat(setN()).isTrue();
+        assertThat(propertiesOn(0).earlierN().values()).containsExactly(3);
+
+        cluster.machines.get(3).start();
+        cluster.advanceMillis(6_000);
+        assertThat(setN()).isFalse();
+        assertThat(propertiesOn(0).earlierN().values()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRecordThatTheRemainingReplicaLacksKeepsTheEarlierN(boolean isDeleted) {
+        cluster.dropWritesTo(0);
+        CausalContext context = cluster.put(1, NamedValues.create("a", 0), null, 2);
+        if (isDeleted) {
+            cluster.put(1, Tombstone.TOMBSTONE, context, 2);
+        }
+
+        assertThat(setN()).isFalse();
+
+        assertThat(propertiesOn(0).earlierN().values()).containsExactly(3);
+    }
+
+    @Test
+    void aWriteInFlightKeepsTheEarlierN() {
+        List<Runnable> delayed = new ArrayList<>();
+        cluster.interceptor.dropFilter =
+                (to, message) ->
+                        message instanceof WriteRequest.ForwardWrite
+                                && delayed.add(() ->
+                                        Objects.requireNonNull(
+                                                        cluster.simulation.machine(to).process())
+                                                .node()
+                                                .peerListener()
+                                                .onMessage(cluster.machines.get(3).id(), message));
+        List<WriteOutcome> outcomes = new ArrayList<>();
+        cluster.node(3)
+                .ordinaryKeys()
+                .put(
+                        new PutRequest(
+                                KEY,
+                                NamedValues.create("a", 0),
+                                null,
+                                null,
+                                null,
+                                Quorum.Kind.STRICT,
+                                TIMEOUT_NANOS),
+                        outcomes::add);
+        cluster.simulation
+                .scheduler()
+                .after(1_000 * Scenario.MILLIS, "late delivery", () -> delayed.getLast().run());
+
+        assertThat(setN()).isFalse();
+        cluster.advanceMillis(2_000);
+
+        assertThat(outcomes).singleElement().isInstanceOf(WriteOutcome.Written.class);
+        assertThat(propertiesOn(0).earlierN().values()).containsExactly(3);
+    }
+}
