@@ -25,6 +25,8 @@ public final class Quantities {
                     "h", Duration.ofHours(1),
                     "d", Duration.ofDays(1));
 
+    private static final Duration MAX_DURATION = Duration.ofDays(36_500);
+
     private Quantities() {}
 
     /**
@@ -58,27 +60,32 @@ public final class Quantities {
     }
 
     /**
-     * Parses a duration.
+     * Parses a duration, such as {@code 90m} or {@code 1h30m}. Units must descend, and are in lower
+     * case because {@code 1M} could mean a month.
      *
      * @throws IllegalArgumentException if the text is not a valid duration
      */
     public static Duration parseDuration(String text) {
-        Matcher matcher = NUMBER_AND_UNIT.matcher(text.strip());
-        Duration unit = matcher.matches() ? TIME_UNITS.get(matcher.group(2)) : null;
-        if (unit == null) {
-            throw new IllegalArgumentException(
-                    "is not a duration: write a number and "
-                            + String.join(", ", new TreeMap<>(TIME_UNITS).keySet())
-                            + ", such as 500ms or 10s");
-        }
-        try {
-            Duration time = unit.multipliedBy(Long.parseLong(matcher.group(1)));
-            if (time.compareTo(Duration.ofDays(36_500)) <= 0) {
-                return time;
+        String rest = text.strip();
+        Duration total = Duration.ZERO;
+        Duration previousUnit = MAX_DURATION;
+        do {
+            Matcher part = NUMBER_AND_UNIT.matcher(rest);
+            Duration unit = part.lookingAt() ? TIME_UNITS.get(part.group(2)) : null;
+            if (unit == null || unit.compareTo(previousUnit) >= 0) {
+                throw new IllegalArgumentException(
+                        "is not a duration: write a number and "
+                                + String.join(", ", new TreeMap<>(TIME_UNITS).keySet())
+                                + ", such as 500ms or 10s");
             }
-        } catch (ArithmeticException e) {
-            throw new IllegalArgumentException("is longer than a century", e);
-        }
-        throw new IllegalArgumentException("is longer than a century");
+            long count = Long.parseLong(part.group(1));
+            if (count > MAX_DURATION.minus(total).toMillis() / unit.toMillis()) {
+                throw new IllegalArgumentException("is longer than a century");
+            }
+            total = total.plusMillis(count * unit.toMillis());
+            previousUnit = unit;
+            rest = rest.substring(part.end()).stripLeading();
+        } while (!rest.isEmpty());
+        return total;
     }
 }

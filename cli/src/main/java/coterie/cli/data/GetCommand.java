@@ -2,6 +2,7 @@ package coterie.cli.data;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
+import coterie.cli.api.ProblemException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.KeyParameters;
@@ -114,6 +115,16 @@ public final class GetCommand implements Subcommand {
                                 + "wait="
                                 + KeyParameters.percentEncode(wait),
                         headers);
+        boolean hadValue = initialResponse != null && initialResponse.status() != 404;
+        if (pollResponse.status() == 304) {
+            System.err.println(
+                    "coterie: warning: the wait of "
+                            + wait
+                            + " ran out, and the value has not changed");
+        } else if (!hadValue && pollResponse.isProblem("not-found")) {
+            throw ProblemException.of(pollResponse)
+                    .withSuffix("; the wait of " + wait + " ran out");
+        }
         return initialResponse != null && pollResponse.status() == 304
                 ? initialResponse
                 : pollResponse;

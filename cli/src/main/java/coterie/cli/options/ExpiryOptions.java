@@ -31,7 +31,7 @@ public final class ExpiryOptions {
 
     /** Fails if the node has ignored the expiry of a successful write. */
     public void requireApplied(ApiClient.ApiResponse response) {
-        if (isSet() && !"none".equals(ttl) && response.expires() == null) {
+        if (isSet() && !"none".equalsIgnoreCase(ttl) && response.expires() == null) {
             throw expiryIgnoredError();
         }
     }

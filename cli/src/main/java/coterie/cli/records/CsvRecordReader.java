@@ -31,6 +31,13 @@ final class CsvRecordReader implements RecordReader {
     private final LookaheadReader text;
     private final char separator;
     private final List<String> columns;
+    private final int keyColumn;
+
+    /** Whether spaces around cells are layout. A header without any shows that they are data. */
+    private boolean isPadded = true;
+
+    private boolean hasSeenPadding;
+    private boolean hasWarnedOfPaddedKey;
 
     /** The line on which the most recently read row starts. */
     private long line;
@@ -58,7 +65,9 @@ final class CsvRecordReader implements RecordReader {
         }
         List<String> names = readRow();
         this.columns = names == null ? List.of() : names.stream().map(String::strip).toList();
-        if (!columns.contains(keyField)) {
+        this.isPadded = hasSeenPadding;
+        this.keyColumn = columns.indexOf(keyField);
+        if (keyColumn < 0) {
             String columnList = String.join(", ", columns);
             throw badLine(
                     "is neither JSON nor a CSV header with a column '"
@@ -114,16 +123,53 @@ final class CsvRecordReader implements RecordReader {
 
     /** Reads the cell at the given look-ahead offset, and returns the offset of its end. */
     private int readCell(int start, List<String> cells) throws IOException {
-        if (text.peek(start) == '"') {
-            return readQuotedCell(start, cells);
+        int first = isPadded ? skipPadding(start) : start;
+        if (text.peek(first) == '"') {
+            return readQuotedCell(first, cells);
         }
         int end = start;
         for (int next = text.peek(end); !isLineEnd(next) && next != separator; ) {
             end++;
             next = text.peek(end);
         }
-        cells.add(text.text(start, end));
+        String cell = text.text(start, end);
+        if (isPadded) {
+            String stripped = strip(cell);
+            hasSeenPadding |= !stripped.equals(cell);
+            cell = stripped;
+        } else if (cells.size() == keyColumn) {
+            warnIfPadded(cell);
+        }
+        cells.add(cell);
         return end;
+    }
+
+    private int skipPadding(int start) throws IOException {
+        int end = start;
+        while (text.peek(end) != separator && (text.peek(end) == ' ' || text.peek(end) == '\t')) {
+            end++;
+        }
+        hasSeenPadding |= end > start;
+        return end;
+    }
+
+    /** Also strips no-break spaces, which come with text that is copied from a web page. */
+    private static String strip(String cell) {
+        String spaced = cell.replace('\u00A0', ' ');
+        int start = cell.length() - spaced.stripLeading().length();
+        return cell.substring(start, start + spaced.strip().length());
+    }
+
+    private void warnIfPadded(String key) {
+        if (!hasWarnedOfPaddedKey && !key.isBlank() && !strip(key).equals(key)) {
+            hasWarnedOfPaddedKey = true;
+            System.err.println(
+                    "coterie: warning: line "
+                            + line
+                            + " has the key '"
+                            + key
+                            + "', whose spaces are kept; to strip all cells, add a space to the header row");
+        }
     }
 
     /**
@@ -141,10 +187,7 @@ final class CsvRecordReader implements RecordReader {
         }
         cells.add(cell.append(text.text(from, end)).toString());
         openQuoteOffset = NONE;
-        int next = end + 1;
-        while (text.peek(next) == ' ') {
-            next++;
-        }
+        int next = skipPadding(end + 1);
         if (!isLineEnd(text.peek(next)) && text.peek(next) != separator) {
             throw badLine("continues after a closing quote (" + text.position(next) + ")");
         }

@@ -105,4 +105,15 @@ class CsvRecordReaderTest {
     void fileWithOnlyFormFeedIsRejectedForMissingHeader() {
         assertThatThrownBy(() -> rows("\f")).hasMessageContaining("neither JSON nor a CSV header");
     }
+
+    @Test
+    void paddingIsStrippedOnlyIfTheHeaderHasSome() throws IOException {
+        for (String header : List.of("b, id", "b ,id", "\"b\", \"id\"", "b,id\u00A0")) {
+            assertThat(rows(header + "\n \" x, y\"\t, 1\u00A0\n  ,2"))
+                    .containsExactly(
+                            "2{\"b\":\" x, y\",\"id\":\"1\"}", "3{\"b\":\"\",\"id\":\"2\"}");
+        }
+        assertThat(rows("b \tid\n\t\"1\"")).containsExactly("2{\"b\":\"\",\"id\":\"1\"}");
+        assertThat(rows("b,id\n x ,1")).containsExactly("2{\"b\":\" x \",\"id\":\"1\"}");
+    }
 }

@@ -74,7 +74,7 @@ public record Expiry(String originalText, long ttlMillis, long expiresAtMillis) 
 
     /** The time to live in milliseconds, or 0 for {@code none}. */
     public static long parseTtl(CharSequence name, String text) {
-        if (text.equals("none")) {
+        if (text.equalsIgnoreCase("none")) {
             return 0;
         }
         long millis;

@@ -3,6 +3,7 @@ package coterie.http.edge;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpHeaders;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,11 @@ public final class HeaderValues {
             throw RequestRejectedException.badRequest(name + " is given more than once");
         }
         return text;
+    }
+
+    /** Lower-cases a header's value, because keywords such as {@code quorum} match in any case. */
+    public static String keyword(String text) {
+        return text.toLowerCase(Locale.ROOT);
     }
 
     /** Parses a decimal integer, saturating at {@link #SATURATED_VALUE}. */

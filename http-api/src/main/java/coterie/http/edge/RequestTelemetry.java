@@ -119,9 +119,9 @@ public final class RequestTelemetry {
     public @Nullable RequestTrace startTrace(
             Key key, @Nullable Integer n, Quorum.@Nullable Kind kind, boolean isStrong) {
         String explain = request.getHeader(EXPLAIN);
-        if ("true".equals(explain)) {
+        if ("true".equalsIgnoreCase(explain)) {
             explanation = new RequestExplanation(key, n, kind, isStrong);
-        } else if (explain != null && !explain.equals("false")) {
+        } else if (explain != null && !explain.equalsIgnoreCase("false")) {
             throw RequestRejectedException.badRequest(
                     EXPLAIN + " is '" + explain + "', but must be true or false");
         }

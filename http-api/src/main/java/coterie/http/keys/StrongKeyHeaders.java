@@ -62,7 +62,7 @@ public final class StrongKeyHeaders {
             }
         }
         String consistency = HeaderValues.singleValue(headers, RequestHeaders.CONSISTENCY);
-        if (consistency != null && !consistency.equals("linearizable")) {
+        if (consistency != null && !consistency.equalsIgnoreCase("linearizable")) {
             throw RequestRejectedException.badRequest(
                     RequestHeaders.CONSISTENCY
                             + " is '"

@@ -78,6 +78,11 @@ final class HeldLock {
                     if (response.status() == CONFLICT && deadlineNanos - ElapsedTime.nanos() > 0) {
                         continue;
                     }
+                    if (response.status() == CONFLICT && !wait.isZero()) {
+                        String time = Quantities.formatDuration(wait.toMillis());
+                        throw ProblemException.of(response)
+                                .withSuffix("; the wait of " + time + " ran out");
+                    }
                     lock =
                             new HeldLock(
                                     client, path, parseGrant(response.requireSuccess(), sentNanos));
