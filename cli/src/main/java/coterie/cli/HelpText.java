@@ -34,6 +34,7 @@ final class HelpText {
                             "drop",
                             "keys",
                             "changes",
+                            "bucket",
                             "buckets",
                             "transaction",
                             "lock"),

@@ -18,6 +18,7 @@ import coterie.cli.command.ExitStatus;
 import coterie.cli.command.Subcommand;
 import coterie.cli.command.ToolCommands;
 import coterie.cli.data.BatchCommand;
+import coterie.cli.data.BucketCommand;
 import coterie.cli.data.BucketsCommand;
 import coterie.cli.data.ChangesCommand;
 import coterie.cli.data.DeleteCommand;
@@ -173,6 +174,7 @@ public final class Main implements Runnable {
                         new BatchCommand(),
                         new DropCommand(),
                         new KeysCommand(),
+                        new BucketCommand(),
                         new BucketsCommand(),
                         new ExportCommand(),
                         new ImportCommand(),

@@ -1,5 +1,6 @@
 package coterie.client;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -69,6 +70,16 @@ public final class BlockingCoterie implements AutoCloseable {
     /** See {@link Coterie#transact}. */
     public void transact(List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body) {
         await(client.transact(keys, body));
+    }
+
+    /** See {@link Coterie#properties}. */
+    public JsonNode properties(String bucket) {
+        return await(client.properties(bucket));
+    }
+
+    /** See {@link Coterie#updateProperties}. */
+    public JsonNode updateProperties(String bucket, PropertyChanges changes) {
+        return await(client.updateProperties(bucket, changes));
     }
 
     /** See {@link Coterie#deleteProperties}. */

@@ -1,5 +1,6 @@
 package coterie.client;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -265,6 +266,22 @@ public final class Coterie implements AutoCloseable {
     public <T> StrongBucket<T> strongBucket(String name, Codec<T> codec) {
         return new StrongBucket<>(
                 withoutConsistencyHeaders(), name, codec, WriteExpiry.BUCKET_DEFAULT);
+    }
+
+    /** A bucket's properties, in the form of the HTTP API. */
+    public CompletableFuture<JsonNode> properties(String bucket) {
+        return send(Request.of("GET", "/v1/buckets/" + Request.escape(bucket)))
+                .thenApply(response -> response.successful().json());
+    }
+
+    /**
+     * Changes some of a bucket's properties, and returns all of them. They are then in force on
+     * every member, unless the result has the field {@code partial}.
+     */
+    public CompletableFuture<JsonNode> updateProperties(String bucket, PropertyChanges changes) {
+        Request request = Request.of("PATCH", "/v1/buckets/" + Request.escape(bucket));
+        return send(request.withBody("application/json", changes.toJson()))
+                .thenApply(response -> response.successful().json());
     }
 
     /** Resets a bucket's properties to the defaults. Its keys stay. */

@@ -134,6 +134,10 @@ final class RouteTable {
                 on(POST, ApiOperation.UPDATE, whenReady(keys::post)),
                 on(PATCH, ApiOperation.PUT, whenReadyAllowingExpiry(keys::touch)),
                 on(DELETE, ApiOperation.DELETE, whenReady(keys::delete)));
+        // Generated clients need a separate operation for a JSON body, and so a separate path.
+        routes.at(
+                "/v1/kv-json/{bucket}/{key}",
+                on(PUT, ApiOperation.PUT, whenReadyAllowingExpiry(keys::put)));
         routes.at("/v1/siblings/{bucket}/{key}", on(GET, ApiOperation.GET, whenReady(keys::get)));
         routes.at(
                 "/v1/kv/{bucket}",
@@ -169,6 +173,9 @@ final class RouteTable {
                 on(PATCH, STRONG_PUT, whenReadyAllowingExpiry(strong::touch)),
                 on(DELETE, STRONG_DELETE, whenReady(strong::delete)));
         routes.at(
+                "/v1/strong-json/{bucket}/{key}",
+                on(PUT, STRONG_PUT, whenReadyAllowingExpiry(strong::put)));
+        routes.at(
                 "/v1/strong/{bucket}",
                 onGetOrHead(LIST, whenReady(strong::list)),
                 on(DELETE, ApiOperation.PREFIX_DELETE, whenReady(prefixDeletes::deleteStrong)));
@@ -203,6 +210,7 @@ final class RouteTable {
                 "/v1/buckets/{bucket}",
                 onGetOrHead(BUCKET_GET, buckets::get),
                 on(PUT, BUCKET_PUT, whenReady(buckets::put)),
+                on(PATCH, BUCKET_PUT, whenReady(buckets::patch)),
                 on(DELETE, ApiOperation.BUCKET_DELETE, whenReady(buckets::delete)));
 
         ChangeProgress progress = new ChangeProgress(dependencies.cluster(), System::nanoTime);

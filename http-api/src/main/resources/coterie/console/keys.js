@@ -3,6 +3,7 @@
 import { fetchJson, hasRole, pathOf, queryString } from "./api.js";
 import { card, field, h, latestOnlyLoader, note, show, table } from "./dom.js";
 import { keyEditor } from "./editor.js";
+import { propertiesForm } from "./properties.js";
 import { readKey } from "./values.js";
 import { formatBytes, formatCount } from "./words.js";
 
@@ -18,9 +19,9 @@ const linkTo = (bucket, key) =>
 /** @param {Bucket} bucket */
 function describeBucket({ strong, properties }) {
   if (strong || !properties) return "linearizable";
-  const { n, r, w, quorum, conflict, ttl, changes } = properties;
+  const { n, r, w, quorum, conflict, ttl, changes, overwrite } = properties;
   const extras = (ttl ? `, TTL ${ttl}` : "") + (changes ? `, change feed ${changes}` : "");
-  return `N = ${n}, R = ${r}, W = ${w}, ${quorum}, ${conflict}${extras}`;
+  return `N = ${n}, R = ${r}, W = ${w}, ${quorum}, ${conflict}${overwrite ? ", overwrite" : ""}${extras}`;
 }
 
 /** @param {KeyState} keyState */
@@ -38,6 +39,9 @@ function keyMetadata({ values }) {
 export function keysView() {
   const messages = h("div", { role: "alert" });
   const bucketsPanel = h("div");
+  const propertiesPanel = h("div");
+  const propertiesLoader = latestOnlyLoader(propertiesPanel);
+  const propertiesButton = h("button", { hidden: true, onclick: () => showProperties(true) }, "Edit properties");
   const keysPanel = h("div");
   const editorPanel = h("div");
   const bucketInput = h("input", { required: true, oninput: onBucketInput });
@@ -71,6 +75,7 @@ export function keysView() {
       strongCheckbox.checked = parameters.has("strong");
     }
     selectedKey = parameters.get("key") ?? "";
+    showProperties(false);
     renderBuckets();
     if (selectedKey && keyListing && linkTo(keyListing.bucket) === linkTo(selectedBucket())) renderKeys();
     else listKeys();
@@ -92,7 +97,16 @@ export function keysView() {
     );
   }
 
+  /** @param {boolean} isOpen */
+  function showProperties(isOpen) {
+    propertiesLoader(
+      async () => (isOpen ? propertiesForm(bucketInput.value, listBuckets) : ""),
+      (form) => propertiesPanel.replaceChildren(form),
+    );
+  }
+
   function renderBuckets() {
+    propertiesButton.hidden = !bucketInput.value || !hasRole("admin", bucketInput.value);
     if (!bucketListing) return;
     const rows = bucketListing.buckets.map((bucket) => [
       h(
@@ -248,7 +262,14 @@ export function keysView() {
         card(
           "Buckets",
           bucketsPanel,
-          h("div", { class: "row" }, field("Bucket", bucketInput), field("Strong keys", strongCheckbox)),
+          h(
+            "div",
+            { class: "row" },
+            field("Bucket", bucketInput),
+            field("Strong keys", strongCheckbox),
+            propertiesButton,
+          ),
+          propertiesPanel,
         ),
         card(
           "Keys",

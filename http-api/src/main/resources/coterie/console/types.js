@@ -28,7 +28,7 @@
  * @typedef {{version: string, keys: number, diskBytes: number, freeBytes: number}} Usage
  * @typedef {{nodes: {id: string, state: string, storage: ?Usage}[]}} Storage
  * @typedef {{n: number, r: number | string, w: number | string, quorum: string, conflict: string,
- *   ttl?: string, changes?: string}} Properties
+ *   ttl?: string, changes?: string, overwrite?: boolean}} Properties
  * @typedef {{name: string, strong: boolean, properties?: ?Properties}} Bucket
  * @typedef {{atMicros: number, from: string, to: string, step: string, answer?: string, micros?: number}} RequestStep
  * @typedef {{r: number, w: number, overlaps: boolean, stalePercent: number, readP99Millis: number,

@@ -189,4 +189,15 @@ class HttpApiPageTest {
                 .forEach(row -> documented.addAll(ManualPage.codeSpans(row.getFirst())));
         assertThat(documented).isEqualTo(described);
     }
+
+    /** Some generated clients send every default, which would override the bucket's properties. */
+    @Test
+    void openApiGivesNoHeaderButTheTimeoutADefault() {
+        assertThat(OpenApi.DOCUMENT.findParents("in"))
+                .filteredOn(parameter ->
+                        parameter.get("in").asText().equals("header")
+                                && parameter.path("schema").has("default"))
+                .map(parameter -> parameter.get("name").asText())
+                .containsOnly("Coterie-Timeout-Ms");
+    }
 }

@@ -7,6 +7,7 @@ import coterie.cli.api.ProblemException;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.cli.options.KeyParameters;
+import coterie.cli.options.PropertyRequests;
 import coterie.cli.records.ExportLine;
 import coterie.cli.transfer.BucketImport;
 import coterie.cli.transfer.ImportedLine;
@@ -153,13 +154,7 @@ final class BucketRestore implements RestoreTarget {
     @Override
     public void prepare() {
         if (!hasProperties(api)) {
-            // An empty bucket has no values under an earlier n.
-            String target =
-                    "/v1/buckets/"
-                            + KeyParameters.percentEncode(entry.target())
-                            + (isEmpty() ? "?forget=earlier-n" : "");
-            api.request("PUT", target, cluster.timeoutHeaders(), Json.bytes(properties))
-                    .requireSuccess();
+            new PropertyRequests(api, cluster.timeoutHeaders()).replace(entry.target(), properties);
         }
     }
 

@@ -34,6 +34,7 @@ public final class BucketsCommand extends DocumentCommand<BucketsDocument> {
                 .column("CONFLICT", bucket -> bucket.property("conflict"))
                 .column("TTL", bucket -> bucket.property("ttl"))
                 .column("CHANGES", bucket -> bucket.property("changes"))
+                .column("OVERWRITE", bucket -> bucket.property("overwrite"))
                 .lines()
                 .forEach(console::line);
         if (!document.complete()) {

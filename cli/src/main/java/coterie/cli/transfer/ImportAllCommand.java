@@ -1,7 +1,5 @@
 package coterie.cli.transfer;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
@@ -9,6 +7,7 @@ import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.KeyParameters;
+import coterie.cli.options.PropertyRequests;
 import coterie.replication.membership.metadata.Grant;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
@@ -114,13 +113,7 @@ public final class ImportAllCommand implements Subcommand {
         changed.entrySet()
                 .removeIf(entry -> entry.getValue().equals(api.bucketProperties(entry.getKey())));
         api.requireRole(Grant.Role.ADMIN, changed.keySet());
-        changed.forEach((bucket, properties) ->
-                api.request(
-                                "PUT",
-                                "/v1/buckets/" + KeyParameters.percentEncode(bucket),
-                                quorums.timeoutHeaders(),
-                                properties.toString().getBytes(UTF_8))
-                        .requireSuccess());
+        changed.forEach(new PropertyRequests(api, quorums.timeoutHeaders())::replace);
     }
 
     /** Returns whether no line was rejected. */

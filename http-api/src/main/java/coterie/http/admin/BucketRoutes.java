@@ -3,6 +3,7 @@ package coterie.http.admin;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.Expiry;
 import coterie.http.edge.HeaderValues;
@@ -15,6 +16,7 @@ import coterie.http.edge.RequestTarget;
 import coterie.http.edge.VersionGate;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Conflict;
+import coterie.replication.api.BucketProperties.Name;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.ClusterView;
@@ -23,11 +25,13 @@ import coterie.replication.membership.metadata.Command;
 import coterie.storage.StoredRecord;
 import coterie.storage.version.Value;
 import coterie.text.Quantities;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +45,7 @@ public final class BucketRoutes {
     private static final String PREVIOUS_N_HEADER = "Coterie-Earlier-N";
     private static final String PATH = "/v1/buckets/";
     private static final List<String> FIELDS =
-            List.of("n", "r", "w", "quorum", "conflict", "ttl", "changes");
+            Stream.of(Name.values()).map(Json::enumLabel).toList();
     private static final long MIN_FEED_RETENTION_MILLIS = 3_600_000;
 
     private final ClusterView cluster;
@@ -56,12 +60,16 @@ public final class BucketRoutes {
     public void get(HttpExchange exchange, RequestTarget target) {
         target.parseAllowedParameters(Set.of());
         BucketProperties properties = cluster.metadata().bucket(bucket(target));
+        addEarlierN(exchange, properties);
+        exchange.sendJson(200, document(properties));
+    }
+
+    private static void addEarlierN(HttpExchange exchange, BucketProperties properties) {
         List<String> earlierN =
                 properties.earlierN().values().stream().map(String::valueOf).toList();
         if (!earlierN.isEmpty()) {
             exchange.header(PREVIOUS_N_HEADER, String.join(", ", earlierN));
         }
-        exchange.sendJson(200, document(properties));
     }
 
     private static String bucket(RequestTarget target) {
@@ -81,6 +89,9 @@ public final class BucketRoutes {
         if (properties.changesMillis() != 0) {
             document.put("changes", Quantities.formatDuration(properties.changesMillis()));
         }
+        if (properties.overwrite()) {
+            document.put("overwrite", true);
+        }
         return document;
     }
 
@@ -91,24 +102,76 @@ public final class BucketRoutes {
         };
     }
 
-    /** Proposes new properties to the metadata log. */
+    /** Replaces all properties. */
     public void put(HttpExchange exchange, RequestTarget target) {
+        change(exchange, target, false);
+    }
+
+    /** Changes the properties that the body names, as a JSON merge patch (RFC 7396). */
+    public void patch(HttpExchange exchange, RequestTarget target) {
+        VersionGate.require(cluster, ClusterVersion.V0_5, "PATCH of a bucket, unlike PUT,");
+        change(exchange, target, true);
+    }
+
+    private void change(HttpExchange exchange, RequestTarget target, boolean isPatch) {
         boolean dropsEarlierN = dropsEarlierN(target);
         String bucket = bucket(target);
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
-                body ->
-                        proposeProperties(
-                                exchange,
-                                new Command.SetBucket(
-                                        bucket,
-                                        parseProperties(
-                                                Json.parseObject(body),
-                                                cluster.eligibleOwnerCount()),
-                                        dropsEarlierN),
-                                timeoutNanos));
+                body -> {
+                    JsonNode fields = Json.parseObject(body);
+                    BucketProperties values =
+                            parseProperties(
+                                    isPatch ? patchValues(bucket, fields) : fields,
+                                    cluster.eligibleOwnerCount());
+                    requireSupport(bucket, values);
+                    Command.SetBucket set =
+                            withClusterTime(new Command.SetBucket(bucket, values, dropsEarlierN));
+                    proposer.changeBucket(
+                            exchange,
+                            isPatch ? new Command.PatchBucket(namesIn(fields), set) : set,
+                            timeoutNanos,
+                            (state, isPartial) ->
+                                    respond(
+                                            exchange,
+                                            bucket,
+                                            isPatch ? state.bucket(bucket) : values,
+                                            isPartial));
+                });
+    }
+
+    private void respond(
+            HttpExchange exchange, String bucket, BucketProperties properties, boolean isPartial) {
+        Map<String, Object> document = document(properties);
+        if (isPartial) {
+            document.put("partial", true);
+        }
+        addEarlierN(exchange, cluster.metadata().bucket(bucket));
+        exchange.sendJson(200, document);
+    }
+
+    private static Set<Name> namesIn(JsonNode patch) {
+        Set<Name> names = EnumSet.allOf(Name.class);
+        names.removeIf(name -> !patch.has(Json.enumLabel(name)));
+        return names;
+    }
+
+    /**
+     * Omits null fields, so that they take their defaults. A missing n gets a placeholder that
+     * admits r and w: the log checks them against the bucket's n, of which this node's copy may be
+     * stale.
+     */
+    private JsonNode patchValues(String bucket, JsonNode patch) {
+        ObjectNode values = patch.deepCopy();
+        FIELDS.stream().filter(name -> patch.path(name).isNull()).forEach(values::remove);
+        if (!patch.has("n")) {
+            int n = cluster.metadata().bucket(bucket).n();
+            int needed = Math.max(patch.path("r").asInt(), patch.path("w").asInt());
+            values.put("n", needed > StoredRecord.MAX_REPLICA_COUNT ? n : Math.max(n, needed));
+        }
+        return values;
     }
 
     /**
@@ -139,29 +202,25 @@ public final class BucketRoutes {
             exchange.end(204);
             return;
         }
-        Command command =
+        Command.OnBucket command =
                 isSupported
                         ? new Command.RemoveBucket(bucket, dropsEarlierN)
                         : new Command.SetBucket(bucket, BucketProperties.DEFAULT, dropsEarlierN);
-        proposer.propose(exchange, command, timeoutNanos, "the bucket", _ -> exchange.end(204));
+        proposer.changeBucket(exchange, command, timeoutNanos, (_, _) -> exchange.end(204));
     }
 
-    private void proposeProperties(
-            HttpExchange exchange, Command.SetBucket command, long timeoutNanos) {
-        VersionGate.requireBucketNameSupport(cluster, command.bucket());
-        VersionGate.requireQuorumSupport(cluster, command.properties().kind());
-        if (command.properties().hasTtlOrFeed()) {
+    private void requireSupport(String bucket, BucketProperties properties) {
+        VersionGate.requireBucketNameSupport(cluster, bucket);
+        VersionGate.requireQuorumSupport(cluster, properties.kind());
+        if (properties.hasTtlOrFeed()) {
             VersionGate.require(
                     cluster,
                     ClusterVersion.V0_3,
-                    command.properties().ttlMillis() != 0 ? "expiry" : "a change feed");
+                    properties.ttlMillis() != 0 ? "expiry" : "a change feed");
         }
-        proposer.propose(
-                exchange,
-                withClusterTime(command),
-                timeoutNanos,
-                "the bucket",
-                _ -> exchange.sendJson(200, document(command.properties())));
+        if (properties.overwrite()) {
+            VersionGate.require(cluster, ClusterVersion.V0_5, "the property overwrite");
+        }
     }
 
     /**
@@ -228,9 +287,14 @@ public final class BucketRoutes {
                         : Expiry.parseTtl(
                                 "ttl", ttl.isTextual() ? ttl.textValue() : ttl.toString());
         long feedRetentionMillis = parseFeedRetentionMillis(document.get("changes"));
+        JsonNode overwrite = document.path("overwrite");
+        if (!overwrite.isMissingNode() && !overwrite.isBoolean()) {
+            throw invalidField("overwrite", overwrite, "true or false");
+        }
         try {
             // The random feed id is ignored if the bucket already has a feed.
             return new BucketProperties(replicas, r, w, kind, conflict)
+                    .withOverwrite(overwrite.booleanValue())
                     .withTtl(ttlMillis)
                     .withFeed(feedRetentionMillis, ThreadLocalRandom.current().nextLong() | 1);
         } catch (IllegalArgumentException e) {
@@ -245,7 +309,7 @@ public final class BucketRoutes {
     }
 
     private static long parseFeedRetentionMillis(@Nullable JsonNode value) {
-        if (value == null || "none".equals(value.textValue())) {
+        if (value == null || "none".equalsIgnoreCase(value.textValue())) {
             return 0;
         }
         long millis;
@@ -270,7 +334,7 @@ public final class BucketRoutes {
             return new ReplicaCount.Exactly(value.intValue());
         }
         for (ReplicaCount.Symbolic symbolic : ReplicaCount.Symbolic.values()) {
-            if (value.isTextual() && value.textValue().equals(toJsonValue(symbolic))) {
+            if (value.isTextual() && value.textValue().equalsIgnoreCase(Json.enumLabel(symbolic))) {
                 return symbolic;
             }
         }
@@ -284,7 +348,7 @@ public final class BucketRoutes {
             return defaultValue;
         }
         for (E choice : choices) {
-            if (value.isTextual() && value.textValue().equals(Json.enumLabel(choice))) {
+            if (value.isTextual() && value.textValue().equalsIgnoreCase(Json.enumLabel(choice))) {
                 return choice;
             }
         }

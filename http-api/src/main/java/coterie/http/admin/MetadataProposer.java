@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -51,6 +52,32 @@ public final class MetadataProposer {
                         exchange.runOnEventLoop(
                                 () -> respond(exchange, result, subject, onAccepted));
         Runnable propose = () -> changes.propose(command, timeoutNanos, onResult);
+        exchange.telemetry().auditProposal(command, () -> exchange.runOnEventLoop(propose));
+    }
+
+    /**
+     * Like {@link #propose}, through {@link ClusterChanges#changeBucket}.
+     *
+     * @param onAccepted also receives whether some member may not use the new properties yet
+     */
+    void changeBucket(
+            HttpExchange exchange,
+            Command.OnBucket command,
+            long timeoutNanos,
+            BiConsumer<ClusterMetadata, Boolean> onAccepted) {
+        BiConsumer<ProposalResult, Boolean> onResult =
+                (result, isPartial) -> {
+                    Consumer<ClusterMetadata> onCommitted =
+                            state -> {
+                                if (isPartial) {
+                                    exchange.header("Coterie-Partial", "true");
+                                }
+                                onAccepted.accept(state, isPartial);
+                            };
+                    exchange.runOnEventLoop(
+                            () -> respond(exchange, result, "the bucket", onCommitted));
+                };
+        Runnable propose = () -> changes.changeBucket(command, timeoutNanos, onResult);
         exchange.telemetry().auditProposal(command, () -> exchange.runOnEventLoop(propose));
     }
 

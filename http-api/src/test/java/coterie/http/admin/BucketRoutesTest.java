@@ -6,6 +6,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import coterie.replication.membership.ProposalResult;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.Command;
+import coterie.ring.Epoch;
 import coterie.ring.RingChangeResult;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -50,7 +53,12 @@ class BucketRoutesTest {
                 "{\"n\":99999999999};n is 99999999999",
                 "{\"r\":\"two\"};r is \"two\"",
                 "{\"w\":[1]};w is [1]",
-                "{\"quorum\":\"Strict\"};sloppy or strict",
+                "{\"quorum\":\"firm\"};sloppy or strict",
+                "{\"overwrite\":1};true or false",
+                "{\"ttl\":\"30m1h\"};30m1h",
+                "{\"ttl\":\"1h30\"};1h30",
+                "{\"ttl\":\"1M\"};1M",
+                "{\"ttl\":\"36500d1s\"};1s to 36500d",
                 "{\"quorum\":1};quorum is 1",
                 "{\"conflict\":\"newest\"};siblings or last-write-wins",
                 "{\"n\":3,\"n\":4};Duplicate",
@@ -119,5 +127,31 @@ class BucketRoutesTest {
         RawClient.Response response = api.put("/v1/buckets/b", "{}");
         assertThat(response.status()).isEqualTo(status);
         return response.json();
+    }
+
+    private RawClient.Response patch(String body) {
+        return api.send("PATCH", "/v1/buckets/b", body.replace('\'', '"'));
+    }
+
+    @Test
+    void patchChangesOnlyTheNamedPropertiesOnceTheUpgradeIsFinal() {
+        assertThat(patch("{}").status()).isEqualTo(503);
+        assertThat(api.put("/v1/buckets/b", "{\"overwrite\":true}").status()).isEqualTo(503);
+        api.store.commit(new Command.Upgrade(ClusterVersion.V0_5, Epoch.FIRST));
+
+        patch("{'n':5,'ttl':'1h 30m','changes':'7d','quorum':'STRICT'}");
+        long feedId = api.store.metadata().bucket("b").feedId();
+
+        assertThat(
+                        patch("{'r':5,'w':'All','overwrite':true,'quorum':null}")
+                                .text()
+                                .replace('"', '\''))
+                .isEqualTo(
+                        "{'n':5,'r':5,'w':'all','quorum':'sloppy','conflict':'siblings',"
+                                + "'ttl':'90m','changes':'7d','overwrite':true}");
+        assertThat(api.store.metadata().bucket("b").feedId()).isEqualTo(feedId);
+        assertThat(patch("{'n':4}").text()).contains("400", "r 5 is not in 1 to 4");
+        assertThat(patch("{'w':6}").text()).contains("400", "w 6 is not in 1 to 5");
+        assertThat(patch("{'tll':null}").text()).contains("400", "'tll'");
     }
 }

@@ -63,7 +63,8 @@ class AccessTest {
                     route.methods() == null ? Set.<HttpMethod>of() : route.methods()) {
                 String path = route.getName().replaceAll("\\{\\w+}", "x");
                 boolean isRead = method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
-                boolean isKeyRoute = path.matches("/v1/(kv|siblings|strong|locks|changes)/.*");
+                boolean isKeyRoute =
+                        path.matches("/v1/(kv|siblings|strong|locks|changes)(-json)?/.*");
                 boolean isAdminRoute =
                         path.matches("/v1/(tokens|node/b).*")
                                 || (!isRead && path.matches("/v1/(cluster|buckets|anti|node).*"));

@@ -44,6 +44,8 @@ class GeneratedClientsTest {
             print(len(read.siblings))
             api.put_value("py", "text", b"merged", coterie_context=read.context, _content_type="text/plain")
             print(*(sibling.text for sibling in api.get_siblings("py", "text").siblings))
+            api.put_json_value("py", "json", {"a": [1]})
+            api.put_strong_json_value("py", "json", ["b"])
             """;
 
     private static final String JAVASCRIPT =
@@ -66,6 +68,8 @@ class GeneratedClientsTest {
               console.log(read.siblings.length);
               await api.putValue({ ...text, body: new Blob(["merged"]), coterieContext: read.context });
               console.log(await (await api.getValue(text)).text());
+              await api.putJsonValue({ bucket: "ts", key: "json", body: { a: [1] } });
+              await api.putStrongJsonValue({ bucket: "ts", key: "json", body: ["b"] });
             })();
             """;
 
@@ -102,6 +106,7 @@ class GeneratedClientsTest {
 
         assertThat(run(python, "python/check.py", cluster.url(0)).assertSuccess())
                 .isEqualToIgnoringCase(EXPECTED);
+        assertJsonWasStored("py");
         assertThat(cluster.run(0, "get", "--strong", "py", "text").assertSuccess().strip())
                 .isEqualTo("héllo");
     }
@@ -115,8 +120,16 @@ class GeneratedClientsTest {
         Files.writeString(dir.resolve("check.js"), JAVASCRIPT);
 
         assertThat(run("node", "check.js", cluster.url(0)).assertSuccess()).isEqualTo(EXPECTED);
+        assertJsonWasStored("ts");
         assertThat(cluster.run(0, "get", "--strong", "ts", "text").assertSuccess().strip())
                 .isEqualTo("héllo");
+    }
+
+    private static void assertJsonWasStored(String bucket) {
+        String key = bucket + "/json";
+        assertThat(cluster.api(0).get("/v1/kv/" + key).contentType()).isEqualTo("application/json");
+        assertThat(cluster.api(0).getJson("/v1/kv/" + key)).hasToString("{\"a\":[1]}");
+        assertThat(cluster.api(0).get("/v1/strong/" + key).body()).asString().isEqualTo("[\"b\"]");
     }
 
     private static void generate(String language) throws IOException, InterruptedException {

@@ -238,4 +238,22 @@ class ConsoleKeysTest extends ConsoleFixture {
         browser.awaitText("Deleted 2 keys");
         assertThat(get("kv/tidied/keep")).isEqualTo("200 v");
     }
+
+    @Test
+    void editingPropertiesKeepsAConcurrentChange() throws IOException {
+        put("kv/tuned/k", "text/plain", "v");
+        openKey("tuned", "k");
+        browser.awaitText("One value");
+        browser.press("Edit properties");
+        browser.type("Default TTL", "1h30m");
+        browser.choose("Overwrite", "true");
+        browser.assertAccessible("properties");
+        put("buckets/tuned", "application/json", "{\"r\":1}");
+
+        browser.press("Save properties");
+
+        browser.awaitText("In force on every member");
+        assertThat(get("buckets/tuned"))
+                .contains("\"r\":1", "\"ttl\":\"90m\"", "\"overwrite\":true");
+    }
 }
