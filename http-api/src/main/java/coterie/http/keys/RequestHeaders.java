@@ -154,8 +154,10 @@ public record RequestHeaders(
      */
     private static boolean requestsSession(MultiMap headers) {
         String consistency = HeaderValues.singleValue(headers, CONSISTENCY);
-        return switch (consistency) {
-            case null -> headers.contains(SESSION);
+        if (consistency == null) {
+            return headers.contains(SESSION);
+        }
+        return switch (HeaderValues.keyword(consistency)) {
             case "session" -> true;
             case "eventual" -> {
                 if (headers.contains(SESSION)) {
@@ -228,8 +230,10 @@ public record RequestHeaders(
     }
 
     private static Quorum.@Nullable Kind parseQuorumKind(@Nullable String text) {
-        return switch (text) {
-            case null -> null;
+        if (text == null) {
+            return null;
+        }
+        return switch (HeaderValues.keyword(text)) {
             case "strict" -> Quorum.Kind.STRICT;
             case "sloppy" -> Quorum.Kind.SLOPPY;
             case "local" -> Quorum.Kind.LOCAL;
@@ -239,8 +243,10 @@ public record RequestHeaders(
 
     private static @Nullable ReplicaCount parseReplicaCount(
             CharSequence header, @Nullable String text) {
-        return switch (text) {
-            case null -> null;
+        if (text == null) {
+            return null;
+        }
+        return switch (HeaderValues.keyword(text)) {
             case "one" -> ReplicaCount.Symbolic.ONE;
             case "quorum" -> ReplicaCount.Symbolic.QUORUM;
             case "all" -> ReplicaCount.Symbolic.ALL;
