@@ -10,6 +10,7 @@ import coterie.replication.membership.ClockStatus;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
+import coterie.storage.map.IdSpace;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -250,6 +251,8 @@ public record SafetyAssessment(
         if (report != null) {
             checkCorruption(name, report, reasons);
             checkReport(name, report, reasons);
+            report.bucketsShortOfIdSpace()
+                    .forEach(bucket -> reasons.add(idSpaceWarning(name, bucket)));
             checkClock(
                     name, report.clock(), text -> reasons.add(new Reason(Verdict.DEGRADED, text)));
         } else if (isMissing(response)) {
@@ -337,6 +340,15 @@ public record SafetyAssessment(
                             + pluralize(strong.unrepairedKeys(), "strong key")
                             + ". Check that all members can reach each other.");
         }
+    }
+
+    private static Reason idSpaceWarning(String name, String bucket) {
+        return new Reason(
+                Verdict.SAFE,
+                ("A map in the bucket '%s' has used over %s%% of its space for request ids."
+                                + " The log of %s names it. Keep all members and anti-entropy repair"
+                                + " running, or spread the increments over several keys.")
+                        .formatted(bucket, IdSpace.WARNING_PERCENT, name));
     }
 
     private static void checkCorruption(String name, SafetyReport report, List<Reason> reasons) {

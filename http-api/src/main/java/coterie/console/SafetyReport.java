@@ -20,6 +20,8 @@ import java.util.Set;
  *     it against all other replicas
  * @param awaitedMembers the members that must confirm that this node's copied data directory is
  *     current
+ * @param bucketsShortOfIdSpace the buckets with a map whose space for request ids is nearly full.
+ *     Only the log names the keys, because a reader of this report may have no right to see them
  */
 public record SafetyReport(
         boolean ready,
@@ -35,7 +37,8 @@ public record SafetyReport(
         ClockStatus clock,
         List<RegionStatus> regions,
         CorruptionDocument corruption,
-        long unrepairedRows) {
+        long unrepairedRows,
+        List<String> bucketsShortOfIdSpace) {
 
     public static final MemberReports.Topic<SafetyReport> TOPIC =
             new MemberReports.Topic<>(
@@ -51,5 +54,7 @@ public record SafetyReport(
                             "corruption",
                             CorruptionDocument.NONE,
                             "unrepairedRows",
-                            0));
+                            0,
+                            "bucketsShortOfIdSpace",
+                            List.of()));
 }

@@ -49,7 +49,8 @@ class SafetyAssessmentTest {
                 ClockStatus.HEALTHY,
                 List.of(),
                 CorruptionDocument.NONE,
-                0);
+                0,
+                List.of());
     }
 
     private void setReport(String member, SafetyReport report) {
@@ -188,7 +189,8 @@ class SafetyAssessmentTest {
                         ClockStatus.HEALTHY,
                         List.of(),
                         CorruptionDocument.NONE,
-                        0);
+                        0,
+                        List.of());
         NodeId self = new NodeId("n1");
 
         SafetyAssessment safety =
@@ -245,7 +247,8 @@ class SafetyAssessmentTest {
                                     clock,
                                     List.of(),
                                     CorruptionDocument.NONE,
-                                    0));
+                                    0,
+                                    List.of()));
                     assertVerdict(assess(3, 3), Verdict.DEGRADED, reason);
                 });
     }

@@ -320,7 +320,8 @@ public final class ApiServer implements AutoCloseable {
                                     0,
                                     false,
                                     hasDiskFailure,
-                                    null)));
+                                    null,
+                                    List.of())));
         }
     }
 

@@ -2,7 +2,10 @@ package coterie.storage;
 
 import coterie.storage.map.CounterFolding;
 import coterie.storage.map.CounterSubtotalVersion;
+import coterie.storage.version.Dot;
+import coterie.storage.version.MapExpiry;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.Value;
 import java.util.List;
 
 /**
@@ -10,7 +13,8 @@ import java.util.List;
  * change. The engine then indexes the remaining subtotals as candidates for a later fold. The
  * caller must prove that all replicas have agreed to the fold; see {@link CounterFolding}.
  *
- * @param totalsToFold the subtotals to sum, or empty to only refresh the index
+ * @param totalsToFold the subtotals to sum and the markers of the expired generations to remove, or
+ *     empty to only refresh the index
  * @param clusterMillis the cluster time, which determines whether request ids have expired
  */
 public record FoldCounters(List<CounterSubtotalVersion> totalsToFold, long clusterMillis)
@@ -21,10 +25,27 @@ public record FoldCounters(List<CounterSubtotalVersion> totalsToFold, long clust
         if (!(current instanceof RecordLookup.Found(StoredRecord record)) || !record.verified()) {
             return Change.VersionMismatch.VERSION_MISMATCH;
         }
-        Siblings folded =
-                totalsToFold.isEmpty()
-                        ? record.siblings()
-                        : CounterFolding.fold(record.siblings(), totalsToFold);
+        if (totalsToFold.isEmpty() || record.siblings().isAbsent()) {
+            return new Change.Unchanged(record);
+        }
+        Siblings kept = CounterFolding.withoutConfirmedExpired(record.siblings(), totalsToFold);
+        // A sum must not mix expired totals with live ones.
+        boolean mayHaveExpired =
+                MapExpiry.of(kept.values())
+                        .at(
+                                clusterMillis == Value.NO_TIME
+                                        ? Value.MAX_EXPIRY_MILLIS
+                                        : clusterMillis)
+                        .hasEndedGeneration();
+        Siblings folded = mayHaveExpired ? kept : CounterFolding.fold(kept, totalsToFold);
+        if (kept.values().size() < record.siblings().values().size()) {
+            // Without a dot, replicas would have equal contexts but different entries.
+            Dot dot = CoordinatedWrite.freshDot(current, dotSource);
+            Siblings freed = Siblings.of(folded.context().withAllUpTo(dot), folded.values());
+            return new Change.Store(
+                    new StoredRecord(freed, record.replicaCount(), dot.actor(), true),
+                    freed.context());
+        }
         return folded.equals(record.siblings())
                 ? new Change.Unchanged(record)
                 : new Change.Store(

@@ -1,6 +1,7 @@
 package coterie.storage;
 
 import coterie.storage.map.IdBlock;
+import coterie.storage.map.IdSpace;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.EntryCounts;
@@ -27,15 +28,11 @@ final class MapLimits {
      * @param mayAddCounter whether an increment with a request id may have created its counter
      */
     static Change.@Nullable WriteRejection check(
-            Siblings before,
-            Siblings after,
-            int maxBytes,
-            boolean usesBlocks,
-            boolean mayAddCounter) {
+            Siblings before, Siblings after, int maxBytes, IdSpace idSpace, boolean mayAddCounter) {
         EntryCounts earlier = EntryCounts.of(before.values());
         EntryCounts later = EntryCounts.of(after.values());
-        long maxIdBytes = MapUpdate.maxIdBytes(maxBytes);
-        int maxIdEntries = (usesBlocks ? 2 : 1) * MapUpdate.MAX_ENTRIES;
+        long maxIdBytes = idSpace.maxBytes();
+        int maxIdEntries = idSpace.maxEntries();
         if (later.idEntries() > Math.max(maxIdEntries, earlier.idEntries())) {
             return new Change.TooManySiblings(maxIdEntries);
         }

@@ -3,17 +3,21 @@ package coterie.storage;
 import coterie.storage.map.CounterFolding;
 import coterie.storage.map.EntrySearch;
 import coterie.storage.map.IdBlock;
+import coterie.storage.map.IdSpace;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Dot;
 import coterie.storage.version.EntryCounts;
+import coterie.storage.version.MapExpiry;
 import coterie.storage.version.MapPatch;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -33,7 +37,10 @@ import org.jspecify.annotations.Nullable;
  * @param context the client's context, to which removals are limited, or null
  * @param writtenAtMillis the coordinator's clock
  * @param replicaCount the request's N
- * @param clusterMillis the cluster time, which an update with a request id requires
+ * @param clusterMillis the cluster time, or {@link Value#NO_TIME} unless the update {@linkplain
+ *     MapUpdate#needsClusterTime needs it}
+ * @param idMillis the latest possible cluster time, so that a clock step cannot expire a request id
+ *     early
  * @param maxSingleIds how many ids get entries of their own before {@link IdBlock}s are used, or
  *     {@link #NO_BLOCKS}. Blocks are a last resort, because an increment revives its whole block
  *     after a concurrent removal
@@ -45,6 +52,7 @@ public record MapWrite(
         long writtenAtMillis,
         int replicaCount,
         long clusterMillis,
+        long idMillis,
         int maxSingleIds)
         implements Update {
 
@@ -56,6 +64,40 @@ public record MapWrite(
 
     /** The estimated size of an encoded removal. */
     private static final long REMOVAL_BYTES = 16;
+
+    /**
+     * The generations of this many ended markers stay, in case this replica has missed a renewal.
+     */
+    static final int MAX_ENDED_MARKERS = 4;
+
+    /** Creates a write for a cluster whose clocks have not stepped. */
+    public MapWrite(
+            MapUpdate update,
+            Siblings readSiblings,
+            @Nullable CausalContext context,
+            long writtenAtMillis,
+            int replicaCount,
+            long clusterMillis,
+            int maxSingleIds) {
+        this(
+                update,
+                readSiblings,
+                context,
+                writtenAtMillis,
+                replicaCount,
+                clusterMillis,
+                clusterMillis,
+                maxSingleIds);
+    }
+
+    public IdSpace idSpace() {
+        return IdSpace.of(update.maxBytes(), maxSingleIds != NO_BLOCKS);
+    }
+
+    /** Without cluster time, an update hides what a read at this node would hide. */
+    private long nowMillis() {
+        return clusterMillis == Value.NO_TIME ? writtenAtMillis : clusterMillis;
+    }
 
     /** An entry that has no dot yet. */
     private record Draft(MapEntry entry, long timestampMillis) {}
@@ -91,24 +133,40 @@ public record MapWrite(
                 record == null ? replicaCount : Math.max(replicaCount, record.replicaCount());
 
         StoredRecord base = new StoredRecord(existing, maxReplicaCount, actor, current.verified());
-        return new Edit(base, activeActor).apply(current, dotSource);
+        MapExpiry stored = MapExpiry.of(existing.values());
+        MapExpiry expiry = stored.at(nowMillis());
+        // Expired entries give way to an update that needs their space, the oldest first.
+        for (int spared = MAX_ENDED_MARKERS; ; spared /= 2) {
+            Siblings kept =
+                    existing.withoutEndedGenerations(stored.at(clusterMillis).sparing(spared));
+            Change change = new Edit(base, kept, expiry, activeActor).apply(current, dotSource);
+            if (change instanceof Change.Store || spared == 0 || !expiry.hasEndedGeneration()) {
+                return change;
+            }
+        }
     }
 
     /** One application of the update. */
     private final class Edit {
         private final StoredRecord base;
         private final Siblings existing;
+        private final MapExpiry expiry;
         private final @Nullable Actor activeActor;
         private final boolean usesBlocks;
-        private final Map<MapEntry.Identity, Draft> drafts = drafts();
+        private final Map<MapEntry.Identity, Draft> drafts;
         private final Map<String, IdIncrement> idIncrements = new HashMap<>();
         private final Set<MapEntry.Identity> removed = new HashSet<>();
         private final Set<String> cleared = new HashSet<>();
         private final List<Sibling> superseded = new ArrayList<>();
 
-        Edit(StoredRecord base, @Nullable Actor activeActor) {
+        Edit(StoredRecord base, Siblings existing, MapExpiry expiry, @Nullable Actor activeActor) {
             this.base = base;
-            this.existing = base.siblings();
+            this.existing = existing;
+            this.expiry = expiry;
+            boolean involvesExpiry =
+                    update.expiresAtMillis().isPresent()
+                            || MapExpiry.hasMarkers(base.siblings().values());
+            this.drafts = drafts(involvesExpiry ? expiry.sinceMillis(nowMillis()) : Long.MIN_VALUE);
             this.activeActor = activeActor;
             update.removedFields().forEach(cleared::add);
             update.removed().forEach(entry -> removed.add(entry.identity()));
@@ -129,6 +187,9 @@ public record MapWrite(
 
         Change apply(RecordLookup current, DotSource dotSource) {
             for (Sibling sibling : EntrySearch.affectedBy(update, existing)) {
+                if (sibling.value().isExpiryMarker() || expiry.hasExpired(sibling)) {
+                    continue;
+                }
                 MapEntry entry = MapEntry.of(sibling);
                 IdBlock block = entry == null ? IdBlock.of(sibling) : null;
                 if (entry == null && block == null && !sibling.isTombstone()) {
@@ -137,7 +198,9 @@ public record MapWrite(
                 if ((entry != null && isRetryOf(entry)) || (block != null && isRetryOf(block))) {
                     // An earlier attempt was applied, but may not have reached W replicas.
                     return new Change.Store(
-                            base, existing.context(), MapPatch.between(existing, existing));
+                            base,
+                            existing.context(),
+                            MapPatch.between(base.siblings(), base.siblings()));
                 }
                 if (sibling.isTombstone()
                         || (entry != null && supersedes(sibling, entry))
@@ -177,8 +240,7 @@ public record MapWrite(
                     || increment.openBlock != null
                     || block.isFull()
                     || !sibling.dot().actor().equals(activeActor)
-                    || Math.abs(clusterMillis - sibling.writtenAtMillis())
-                            > MAX_OPEN_BLOCK_MILLIS) {
+                    || Math.abs(idMillis - sibling.writtenAtMillis()) > MAX_OPEN_BLOCK_MILLIS) {
                 return false;
             }
             increment.openBlock = block;
@@ -192,6 +254,15 @@ public record MapWrite(
             for (Draft draft : drafts.values()) {
                 dot = added.isEmpty() ? dot : new Dot(dot.actor(), dotSource.nextCounter());
                 added.add(toSibling(draft, dot));
+            }
+            if (supersedeMarkers()) {
+                dot = added.isEmpty() ? dot : new Dot(dot.actor(), dotSource.nextCounter());
+                added.add(
+                        expiry.nextMarker(
+                                dot,
+                                existing.context().withAllUpTo(dot),
+                                nowMillis(),
+                                update.expiresAtMillis()));
             }
             if (added.isEmpty()) {
                 // Without a dot, replicas would have equal contexts but different entries.
@@ -208,17 +279,39 @@ public record MapWrite(
                 mayAddCounter |= !increment.counterExists;
             }
             Change.WriteRejection rejection =
-                    MapLimits.check(
-                            existing, updated, update.maxBytes(), usesBlocks, mayAddCounter);
+                    MapLimits.check(existing, updated, update.maxBytes(), idSpace(), mayAddCounter);
             if (rejection != null) {
                 return rejection;
             }
             return new Change.Store(
                     new StoredRecord(updated, base.replicaCount(), dot.actor(), base.verified()),
                     existing.context(),
-                    existing.isLargeMap() && updated.isLargeMap() && !removesFoldedTotal()
+                    existing.isLargeMap()
+                                    && updated.isLargeMap()
+                                    && !removesFoldedTotal()
+                                    && existing.values().size() == base.siblings().values().size()
                             ? patch
                             : null);
+        }
+
+        /**
+         * Returns whether the update writes a marker. It repeats an unchanged expiry, so that its
+         * entries still expire if they survive a concurrent delete. An empty map has no expiry to
+         * repeat.
+         */
+        private boolean supersedeMarkers() {
+            List<Sibling> markers = expiry.liveMarkers();
+            boolean setsExpiry = update.expiresAtMillis().isPresent();
+            if (markers.isEmpty()) {
+                return setsExpiry;
+            }
+            boolean repeatsExpiry = !setsExpiry && !expiry.leavesNothingOf(existing.values());
+            if (repeatsExpiry && clusterMillis == Value.NO_TIME) {
+                return false;
+            }
+            superseded.addAll(markers);
+            superseded.sort(Comparator.comparing(Sibling::dot));
+            return setsExpiry || repeatsExpiry;
         }
 
         /**
@@ -246,12 +339,15 @@ public record MapWrite(
         }
     }
 
-    private Map<MapEntry.Identity, Draft> drafts() {
+    private Map<MapEntry.Identity, Draft> drafts(long minMillis) {
         Map<MapEntry.Identity, Draft> drafts = new LinkedHashMap<>();
         for (MapEntry entry : update.added()) {
             drafts.put(
                     entry.identity(),
-                    new Draft(entry, entry.hasRequestId() ? clusterMillis : writtenAtMillis));
+                    new Draft(
+                            entry,
+                            Math.max(
+                                    minMillis, entry.hasRequestId() ? idMillis : writtenAtMillis)));
         }
         return drafts;
     }

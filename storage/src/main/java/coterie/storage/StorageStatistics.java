@@ -1,5 +1,7 @@
 package coterie.storage;
 
+import coterie.ring.Key;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param full whether writes are rejected because the disk or the map is full
  * @param stopped whether the shard has stopped serving because its disk failed
  * @param corruption see {@link StorageEngine#corruption}
+ * @param mapsShortOfIdSpace some maps whose space for request ids is nearly full
  */
 public record StorageStatistics(
         long keys,
@@ -37,4 +40,5 @@ public record StorageStatistics(
         long hintBytes,
         boolean full,
         boolean stopped,
-        @Nullable ShardCorruption corruption) {}
+        @Nullable ShardCorruption corruption,
+        List<Key> mapsShortOfIdSpace) {}

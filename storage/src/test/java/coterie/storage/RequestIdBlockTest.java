@@ -5,6 +5,8 @@ import static coterie.storage.MapReplica.clearing;
 import static coterie.storage.MapReplica.mergeAll;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.storage.binary.Output;
+import coterie.storage.codec.VersionCodec;
 import coterie.storage.map.CounterFolding;
 import coterie.storage.map.CounterSubtotalVersion;
 import coterie.storage.map.IdBlock;
@@ -15,6 +17,7 @@ import java.math.BigInteger;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A busy counter keeps its request ids in blocks, and still counts each of them once. */
@@ -165,6 +168,27 @@ class RequestIdBlockTest {
                 .isInstanceOf(Change.Store.class);
         assertThat(a.update(adding(MapEntry.counter("new", "id", 1))))
                 .isEqualTo(new Change.TooManySiblings(MapUpdate.MAX_ENTRIES));
+    }
+
+    /** Half an hour at 100 increments per second, in which no block gets a second id. */
+    @Test
+    @Tag("ci")
+    void idsOfManyCountersFitAndTwoSuchMapsFitInAFrame() {
+        a.maxSingleIds = MapUpdate.MAX_ENTRIES;
+        for (int round = 0; round < 18; round++) {
+            String id = "order-" + round;
+            a.renewIncarnation();
+            assertThat(a.update(addingEntries(i -> MapEntry.counter("product" + i, id, 1))))
+                    .isInstanceOf(Change.Store.class);
+        }
+        assertThat(a.view().counters().values()).containsOnly(BigInteger.valueOf(18));
+        Output record = new Output();
+        VersionCodec.encode(record, a.siblings());
+        assertThat(record.size()).isLessThan(2 * MapUpdate.maxIdBytes(1 << 20));
+
+        a.renewIncarnation();
+        assertThat(a.update(addingEntries(i -> MapEntry.counter("product" + i, "more", 1))))
+                .isEqualTo(new Change.TooManySiblings(187_245));
     }
 
     private static MapUpdate addingEntries(IntFunction<MapEntry> entry) {

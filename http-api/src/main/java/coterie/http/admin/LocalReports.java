@@ -9,6 +9,7 @@ import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestMeter;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.membership.ClusterView;
+import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.ShardMap;
@@ -121,6 +122,11 @@ public record LocalReports(
                 cluster.clockStatus(),
                 repairRoutes.regions(repairState),
                 status.corruption(),
-                repairStatus.scrub().unrepaired());
+                repairStatus.scrub().unrepaired(),
+                storage.stream()
+                        .flatMap(shard -> shard.mapsShortOfIdSpace().stream())
+                        .map(Key::bucket)
+                        .distinct()
+                        .toList());
     }
 }

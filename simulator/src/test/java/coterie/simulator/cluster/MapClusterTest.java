@@ -395,4 +395,63 @@ class MapClusterTest {
         assertConverged(500, 40);
         assertThat(maxBytes).isLessThan(2_048);
     }
+
+    private void incrementExpiring(int node, long ttlMillis) {
+        MapUpdate update =
+                adding(MapEntry.counter("n", "", 1))
+                        .expiringAt(cluster.node(node).clusterMillis() + ttlMillis);
+        assertThat(update(node, update, 2, Quorum.Kind.STRICT))
+                .isInstanceOf(WriteOutcome.Written.class);
+        cluster.advanceMillis(100);
+    }
+
+    @Test
+    void anExpiredMapIsUnlistedAndPurged() {
+        addEntries(100, i -> MapEntry.flag("f" + i));
+        incrementExpiring(3, 5_000);
+        assertThat(cluster.listedKeyCount(3)).isOne();
+        cluster.advanceMillis(6_000);
+        assertThat(cluster.listedKeyCount(3)).isZero();
+        cluster.advanceMillis(12_000);
+        restart(1);
+
+        runRepairFor(300);
+
+        assertConverged(0, 0);
+        assertThat(cluster.rowCount(ShardTable.EXPIRIES) + cluster.rowCount(ShardTable.FOLDS))
+                .isZero();
+    }
+
+    @Test
+    void expiredEntriesBesideANewMapAreFreed() {
+        addEntries(100, i -> MapEntry.flag("f" + i));
+        incrementExpiring(0, 5_000);
+        cluster.advanceMillis(6_000);
+        incrementExpiring(0, 3_600_000);
+
+        runRepairFor(300);
+
+        assertConverged(1, 2);
+        assertThat(cluster.rowCount(ShardTable.FOLDS)).isZero();
+    }
+
+    @Test
+    void aReplicaThatMissedARenewalDestroysNothing() {
+        incrementExpiring(2, 5_000);
+        cluster.interceptor.dropFilter =
+                (to, message) ->
+                        message instanceof RepairRequest<?>
+                                || (to.equals(cluster.machines.get(2).id())
+                                        && message instanceof WriteRequest<?>);
+        incrementExpiring(0, 3_600_000);
+        cluster.advanceMillis(30_000);
+        assertThat(cluster.storedSiblings(2).isAbsent()).isTrue();
+        incrementExpiring(2, 5_000);
+        cluster.interceptor.dropFilter = (_, _) -> false;
+
+        runRepairFor(300);
+
+        assertConverged(3, 5);
+        assertThat(cluster.listedKeyCount(3)).isOne();
+    }
 }

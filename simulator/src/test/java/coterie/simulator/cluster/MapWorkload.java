@@ -16,7 +16,9 @@ import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapView;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.Value;
 import java.math.BigInteger;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -213,6 +215,18 @@ final class MapWorkload {
                         });
     }
 
+    /** One key never expires, one is always renewed in time, and one expires often. */
+    private static MapUpdate withExpiry(Key key, MapUpdate update, Node node) {
+        long nowMillis = node.clusterMillis();
+        return key.equals(KEYS.getFirst()) || nowMillis == Value.NO_TIME
+                ? update
+                : update.expiringAt(
+                        nowMillis
+                                + (key.equals(RESET_KEY)
+                                        ? 20_000
+                                        : Duration.ofDays(36_500).toMillis()));
+    }
+
     private Node anyNode() {
         return cluster.servingProcesses()
                 .get(random.nextInt(cluster.servingProcesses().size()))
@@ -230,9 +244,11 @@ final class MapWorkload {
         if (tries == 0 || isPaused || cluster.servingProcesses().isEmpty()) {
             return;
         }
-        KeyWrite update = new KeyWrite.UpdateMap(new MapUpdate(added, removed, List.of(), 1 << 20));
-        anyNode()
-                .ordinaryKeys()
+        Node node = anyNode();
+        KeyWrite update =
+                new KeyWrite.UpdateMap(
+                        withExpiry(key, new MapUpdate(added, removed, List.of(), 1 << 20), node));
+        node.ordinaryKeys()
                 .put(
                         new PutRequest(
                                 key,

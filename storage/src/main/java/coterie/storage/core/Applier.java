@@ -55,6 +55,7 @@ final class Applier {
     private final StorageSettings settings;
     private final EngineRuntime runtime;
     private final LongAdder divergedCount = new LongAdder();
+    private final IdSpaceWarnings idSpaceWarnings = new IdSpaceWarnings();
     private WriteBatch group = new WriteBatch();
     private OverlayStack overlays = OverlayStack.EMPTY;
     private SideTableSummary sideTableSummary = SideTableSummary.EMPTY;
@@ -314,7 +315,8 @@ final class Applier {
     private static boolean issuesDots(Update update) {
         return update instanceof CoordinatedWrite
                 || update instanceof MapWrite
-                || update instanceof TouchWrite;
+                || update instanceof TouchWrite
+                || update instanceof FoldCounters;
     }
 
     private @Nullable StagedChange stageUpdate(Slot slot, Update update, ReadView snapshot) {
@@ -332,6 +334,14 @@ final class Applier {
         RecordLookup current = readCurrent(recordKey, snapshot);
         Change change = update.apply(current, dotSequence);
         StagedChange staged = stageChange(key, recordKey, current, change, snapshot);
+        if (update instanceof MapWrite write) {
+            checkIdSpace(
+                    key,
+                    write,
+                    change instanceof Change.Store store
+                            ? store.record().siblings()
+                            : current.siblings());
+        }
         if (update instanceof ExpireValues expireValues) {
             return new StagedChange(
                     change,
@@ -354,6 +364,20 @@ final class Applier {
                     });
         }
         return staged;
+    }
+
+    private void checkIdSpace(Key key, MapWrite write, Siblings siblings) {
+        if (idSpaceWarnings.onUpdate(key, write, siblings, runtime.wallMillis())) {
+            runtime.logger()
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "the map '" + key + "' has nearly filled its space for request ids");
+        }
+    }
+
+    /** Thread-safe. */
+    List<Key> mapsShortOfIdSpace() {
+        return idSpaceWarnings.keys(runtime.wallMillis());
     }
 
     private StagedChange stageChange(
@@ -427,6 +451,7 @@ final class Applier {
             group.setListed(KeyCodec.listingKeyOf(recordKey), true);
         }
         group.put(key, recordKey, record, current);
+        idSpaceWarnings.onStored(key, record.siblings());
         ChangeIndex changes = changeIndexFor(key, snapshot);
         if (changes != null && !record.siblings().equals(current.siblings())) {
             changes.moveToEnd(key, false, Stamp.of(key, record.siblings()));

@@ -462,7 +462,8 @@ public final class Engine implements StorageEngine {
                 groupCommit.sideTableSummary().hintBytes(),
                 diskSpace.isFull(),
                 isStopped(),
-                corruption());
+                corruption(),
+                applier.mapsShortOfIdSpace());
     }
 
     /**

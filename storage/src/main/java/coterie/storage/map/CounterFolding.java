@@ -6,6 +6,7 @@ import coterie.storage.version.CausalContext;
 import coterie.storage.version.Dot;
 import coterie.storage.version.EntryCounts;
 import coterie.storage.version.EntryLayout;
+import coterie.storage.version.MapExpiry;
 import coterie.storage.version.PackedEntries;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,12 +49,16 @@ public final class CounterFolding {
     private CounterFolding() {}
 
     /**
-     * Whether the map has too many request ids or totals.
+     * Whether the map has too many request ids or totals, or expired entries beside live ones. A
+     * map that has expired as a whole is purged instead.
      *
      * @param replicaCount the number of the map's replicas in all regions, each of which keeps a
      *     total that cannot be folded
      */
     public static boolean isDue(Siblings siblings, int replicaCount) {
+        if (MapExpiry.of(siblings.values()).hasEndedGeneration()) {
+            return !siblings.isAbsent();
+        }
         EntryCounts entryCounts = EntryCounts.of(siblings.values());
         if (entryCounts.totals() <= MAX_UNFOLDED_TOTALS) {
             return false;
@@ -79,6 +85,10 @@ public final class CounterFolding {
 
     /** Whether {@link #isDue} must be evaluated again, which decodes all counters of a map. */
     public static boolean mayChangeDue(Siblings before, Siblings after, int replicaCount) {
+        if (MapExpiry.of(before.values()).hasEndedGeneration()
+                || MapExpiry.of(after.values()).hasEndedGeneration()) {
+            return true;
+        }
         if (!(before.values() instanceof PackedEntries earlier
                 && after.values() instanceof PackedEntries later)) {
             return hasManyEntries(before) || hasManyEntries(after);
@@ -107,6 +117,7 @@ public final class CounterFolding {
 
     /**
      * The totals that this replica will not increase, and whose requests can no longer be retried.
+     * Sealed expiry markers are listed too.
      *
      * @param localActor the replica's actor for the key
      * @param clusterMillis the cluster time, or {@link coterie.storage.version.Value#NO_TIME}
@@ -115,6 +126,9 @@ public final class CounterFolding {
             Siblings siblings, @Nullable Actor localActor, long clusterMillis) {
         List<CounterSubtotalVersion> candidates = new ArrayList<>();
         for (Sibling sibling : siblings.values()) {
+            if (sibling.value().isExpiryMarker() && sibling.value().revision() > 0) {
+                candidates.add(CounterSubtotalVersion.of(sibling));
+            }
             if (!sibling.value().isCounterTotal()) {
                 continue;
             }
@@ -147,9 +161,16 @@ public final class CounterFolding {
             List<CounterSubtotalVersion> candidates,
             CausalContext listedContext) {
         Set<CounterSubtotalVersion> wanted = new HashSet<>(candidates);
-        return Subtotal.byField(siblings).values().stream()
-                .flatMap(totals -> select(totals, wanted, listedContext).stream())
-                .map(total -> CounterSubtotalVersion.of(total.sibling()))
+        Stream<CounterSubtotalVersion> markers =
+                siblings.values().stream()
+                        .filter(sibling -> sibling.value().isExpiryMarker())
+                        .map(CounterSubtotalVersion::of)
+                        .filter(wanted::contains);
+        Stream<CounterSubtotalVersion> subtotals =
+                Subtotal.byField(siblings).values().stream()
+                        .flatMap(totals -> select(totals, wanted, listedContext).stream())
+                        .map(total -> CounterSubtotalVersion.of(total.sibling()));
+        return Stream.concat(markers, subtotals)
                 .sorted(Comparator.comparing(CounterSubtotalVersion::dot))
                 .toList();
     }
@@ -200,6 +221,18 @@ public final class CounterFolding {
                     }
                 });
         return Siblings.of(siblings.context(), List.copyOf(values.values()));
+    }
+
+    /**
+     * Removes the generations whose markers all replicas have confirmed, so that no renewal of them
+     * exists.
+     */
+    public static Siblings withoutConfirmedExpired(
+            Siblings siblings, List<CounterSubtotalVersion> confirmed) {
+        return siblings.withoutEndedGenerations(
+                MapExpiry.of(siblings.values())
+                        .endingOnly(
+                                marker -> confirmed.contains(CounterSubtotalVersion.of(marker))));
     }
 
     private static Sibling folded(String field, List<Subtotal> parts, BigInteger sum) {

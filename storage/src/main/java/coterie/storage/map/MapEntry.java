@@ -27,7 +27,9 @@ public record MapEntry(Kind kind, String field, String text, BigInteger total, l
     public static final int MAX_FIELD_BYTES = 255;
     public static final int MAX_ELEMENT_BYTES = 1_024;
 
-    /** The ordinals are stored. The number 4 belongs to {@link IdBlock}. */
+    /**
+     * The ordinals are stored. The number 4 belongs to {@link IdBlock}, and 5 to expiry markers.
+     */
     public enum Kind {
         COUNTER,
         SET,
@@ -119,12 +121,13 @@ public record MapEntry(Kind kind, String field, String text, BigInteger total, l
     }
 
     /**
-     * The entry that a sibling holds, or null if it is a tombstone, a plain value or an {@link
-     * IdBlock}.
+     * The entry that a sibling holds, or null if it is a tombstone, a plain value, an expiry marker
+     * or an {@link IdBlock}.
      */
     public static @Nullable MapEntry of(Sibling sibling) {
         if (!(sibling.value() instanceof Content content)
                 || !content.isMapEntry()
+                || content.isExpiryMarker()
                 || EntryLayout.isIdBlock(content.bytes())) {
             return null;
         }

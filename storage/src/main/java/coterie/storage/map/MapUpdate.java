@@ -1,6 +1,8 @@
 package coterie.storage.map;
 
+import coterie.storage.version.Value;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * A client's atomic update of a map. Its removals apply first.
@@ -10,14 +12,37 @@ import java.util.List;
  * @param removed the set elements and flags to remove
  * @param removedFields the names of the fields to remove, of any kind
  * @param maxBytes the size beyond which the update must not grow the map
+ * @param expiresAtMillis the new expiry of the whole map, {@link Value#NEVER} to remove its expiry,
+ *     or empty to keep it
  */
 public record MapUpdate(
-        List<MapEntry> added, List<MapEntry> removed, List<String> removedFields, int maxBytes) {
+        List<MapEntry> added,
+        List<MapEntry> removed,
+        List<String> removedFields,
+        int maxBytes,
+        OptionalLong expiresAtMillis) {
 
     public static final int MAX_ENTRIES = 10_000;
 
     private static final int MAX_ID_BYTES = 5 << 20;
     private static final long ID_TO_MAP_BYTES_RATIO = 5;
+
+    /** An update that keeps the map's expiry. */
+    public MapUpdate(
+            List<MapEntry> added,
+            List<MapEntry> removed,
+            List<String> removedFields,
+            int maxBytes) {
+        this(added, removed, removedFields, maxBytes, OptionalLong.empty());
+    }
+
+    public MapUpdate expiringAt(long millis) {
+        return new MapUpdate(added, removed, removedFields, maxBytes, OptionalLong.of(millis));
+    }
+
+    public boolean needsClusterTime() {
+        return expiresAtMillis.isPresent() || hasRequestId();
+    }
 
     /** The space for request ids, in addition to a map's maximum size. */
     public static int maxIdBytes(int maxBytes) {

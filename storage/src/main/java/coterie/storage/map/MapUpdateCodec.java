@@ -3,6 +3,7 @@ package coterie.storage.map;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
+import coterie.storage.version.Value;
 import java.math.BigInteger;
 import java.util.AbstractList;
 import java.util.ArrayList;
@@ -37,6 +38,7 @@ public final class MapUpdateCodec {
         encodeList(out, update.added(), MapUpdateCodec::encodeEntries);
         encodeList(out, update.removed(), MapUpdateCodec::encodeEntries);
         encodeList(out, update.removedFields(), (to, fields) -> fields.forEach(to::text));
+        update.expiresAtMillis().ifPresent(out::u64);
         return out.toBytes();
     }
 
@@ -72,7 +74,15 @@ public final class MapUpdateCodec {
                 skipList(bytes, in, MapUpdateCodec::skipEntry, MapUpdateCodec::decodeEntries);
         List<String> cleared =
                 skipList(bytes, in, MapUpdateCodec::skipText, MapUpdateCodec::decodeFields);
-        return new MapUpdate(added, removed, cleared, maxBytes);
+        MapUpdate update = new MapUpdate(added, removed, cleared, maxBytes);
+        if (in.remaining() == 0) {
+            return update;
+        }
+        long millis = in.u64();
+        if (millis < 0 || (millis > Value.MAX_EXPIRY_MILLIS && millis != Value.NEVER)) {
+            throw new MalformedException("expiry time is out of range: " + millis + " ms");
+        }
+        return update.expiringAt(millis);
     }
 
     /** Checks a list's layout, so that decoding it later cannot fail. */

@@ -72,6 +72,11 @@ public record Content(String contentType, byte[] stored, boolean isCompressed, l
     }
 
     @Override
+    public boolean isExpiryMarker() {
+        return isMapEntry() && EntryLayout.isExpiryMarker(stored);
+    }
+
+    @Override
     public boolean isCounterTotal() {
         return isMapEntry() && EntryLayout.isCounterTotal(stored);
     }

@@ -3,13 +3,15 @@ package coterie.storage.version;
 import java.util.List;
 
 /**
- * The number and size of a map's entries, without tombstones.
+ * The number and size of a map's entries, without tombstones and expiry markers.
  *
  * @param totals the entries that belong to counters, with or without request ids
  * @param idEntries the entries that hold request ids
  * @param idBytes the size of those entries
+ * @param markers the expiry markers
  */
-public record EntryCounts(int entries, long bytes, int totals, int idEntries, long idBytes) {
+public record EntryCounts(
+        int entries, long bytes, int totals, int idEntries, long idBytes, int markers) {
 
     /** Takes constant time for {@link PackedEntries}. */
     public static EntryCounts of(List<Sibling> siblings) {
@@ -21,9 +23,12 @@ public record EntryCounts(int entries, long bytes, int totals, int idEntries, lo
         int totals = 0;
         int idEntries = 0;
         long idBytes = 0;
+        int markers = 0;
         for (int i = 0; i < siblings.size(); i++) {
             Value value = siblings.get(i).value();
-            if (value.isMapEntry()) {
+            if (value.isExpiryMarker()) {
+                markers++;
+            } else if (value.isMapEntry()) {
                 entries++;
                 bytes += value.sizeBytes();
                 totals += value.isCounterTotal() ? 1 : 0;
@@ -33,7 +38,7 @@ public record EntryCounts(int entries, long bytes, int totals, int idEntries, lo
                 idBytes += value.sizeBytes();
             }
         }
-        return new EntryCounts(entries, bytes, totals, idEntries, idBytes);
+        return new EntryCounts(entries, bytes, totals, idEntries, idBytes, markers);
     }
 
     static EntryCounts sum(EntryChunk[] chunks) {
@@ -42,13 +47,15 @@ public record EntryCounts(int entries, long bytes, int totals, int idEntries, lo
         int totals = 0;
         int idEntries = 0;
         long idBytes = 0;
+        int markers = 0;
         for (EntryChunk chunk : chunks) {
             entries += chunk.counts.entries;
             bytes += chunk.counts.bytes;
             totals += chunk.counts.totals;
             idEntries += chunk.counts.idEntries;
             idBytes += chunk.counts.idBytes;
+            markers += chunk.counts.markers;
         }
-        return new EntryCounts(entries, bytes, totals, idEntries, idBytes);
+        return new EntryCounts(entries, bytes, totals, idEntries, idBytes, markers);
     }
 }

@@ -9,6 +9,11 @@ public final class EntryLayout {
     /** The kind of an entry that holds several increments with their request ids. */
     public static final int ID_BLOCK = 4;
 
+    /** The kind of the sibling that holds a map's expiry. Its field name is empty. */
+    static final int EXPIRY_MARKER = 5;
+
+    static final int EXPIRY_MARKER_HASH = identityHash(new byte[] {0, EXPIRY_MARKER, 0});
+
     /** Stands in for the {@link #identityHash} of a tombstone. */
     public static final int TOMBSTONE_HASH = 0;
 
@@ -26,6 +31,10 @@ public final class EntryLayout {
 
     public static boolean isIdBlock(byte[] entry) {
         return kind(entry) == ID_BLOCK;
+    }
+
+    static boolean isExpiryMarker(byte[] entry) {
+        return kind(entry) == EXPIRY_MARKER;
     }
 
     static boolean isCounterTotal(byte[] entry) {

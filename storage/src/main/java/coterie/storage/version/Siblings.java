@@ -203,7 +203,8 @@ public final class Siblings {
                 .filter(sibling -> !touched.contains(sibling.dot()))
                 .filter(sibling ->
                         !sibling.value().isExpiredAt(Value.MAX_EXPIRY_MILLIS)
-                                && !sibling.value().isCounterTotal())
+                                && !sibling.value().isCounterTotal()
+                                && !sibling.value().isExpiryMarker())
                 .toList();
     }
 
@@ -286,14 +287,14 @@ public final class Siblings {
             return packed.counts().entries() > 0;
         }
         for (int i = 0; i < values.size(); i++) {
-            if (values.get(i).value().isMapEntry()) {
+            if (values.get(i).value().isMapEntry() && !values.get(i).value().isExpiryMarker()) {
                 return true;
             }
         }
         return false;
     }
 
-    /** Whether the siblings are {@link PackedEntries}, none of which expires. */
+    /** Whether the siblings are {@link PackedEntries}, which expire only by their markers. */
     public boolean isLargeMap() {
         return values instanceof PackedEntries;
     }
@@ -315,27 +316,58 @@ public final class Siblings {
         return this;
     }
 
-    /** Returns a copy in which tombstones replace the values that have expired by this time. */
+    /**
+     * Hides the map entries that have expired by this time, and the markers of an empty map. The
+     * result must never be stored or merged; see {@link MapExpiry}.
+     */
+    public Siblings withoutExpiredEntries(long nowMillis) {
+        if (!MapExpiry.hasMarkers(values)) {
+            return this;
+        }
+        Siblings live = withoutEndedGenerations(MapExpiry.of(values).at(nowMillis));
+        return live.hasMapEntries()
+                ? live
+                : new Siblings(
+                        context,
+                        live.values.stream()
+                                .filter(sibling -> !sibling.value().isExpiryMarker())
+                                .toList());
+    }
+
+    /** Keeps the context, so the result may be stored only with a new dot. */
+    public Siblings withoutEndedGenerations(MapExpiry expiry) {
+        return expiry.hasEndedGeneration()
+                ? new Siblings(
+                        context,
+                        values.stream().filter(sibling -> !expiry.hasExpired(sibling)).toList())
+                : this;
+    }
+
+    /**
+     * Returns a copy in which tombstones replace the values that have expired by this time. A map's
+     * expired markers are sealed instead.
+     */
     public Siblings withExpiredAsTombstones(long nowMillis) {
+        MapExpiry mapExpiry = MapExpiry.of(values);
         return new Siblings(
                 context,
                 values.stream()
                         .map(sibling ->
                                 sibling.value().isExpiredAt(nowMillis)
                                         ? sibling.toExpiredTombstone()
-                                        : sibling)
+                                        : mapExpiry.sealIfPassed(sibling, nowMillis))
                         .toList());
     }
 
     /**
-     * The earliest expiry time of a value that no tombstone has replaced yet, or {@link
-     * Value#NEVER}.
+     * The earliest expiry time of a value that no tombstone has replaced yet, or of an unsealed
+     * marker, or {@link Value#NEVER}.
      */
     public long nextExpiryMillis() {
+        long earliestMillis = MapExpiry.of(values).nextSealMillis();
         if (isLargeMap()) {
-            return Value.NEVER;
+            return earliestMillis;
         }
-        long earliestMillis = Value.NEVER;
         for (int i = 0; i < values.size(); i++) {
             if (values.get(i).value() instanceof Content content) {
                 earliestMillis = Math.min(earliestMillis, content.expiresAtMillis());
@@ -350,7 +382,8 @@ public final class Siblings {
      * expires.
      */
     public Siblings visibleAt(long nowMillis, boolean lastWriteWins) {
-        return (lastWriteWins ? onlyLastWritten() : this)
+        Siblings live = withoutExpiredEntries(nowMillis);
+        return (lastWriteWins ? live.onlyLastWritten() : live)
                 .withoutExpired(nowMillis)
                 .withoutExpiringDuplicates();
     }
@@ -479,11 +512,15 @@ public final class Siblings {
         return values;
     }
 
-    /** Whether the key has no siblings, or only tombstones. */
+    /**
+     * Whether the key has no siblings, or only tombstones and a map that is empty or sealed as
+     * expired.
+     */
     public boolean isAbsent() {
         for (int i = 0; i < values.size(); i++) {
             if (!values.get(i).isTombstone()) {
-                return false;
+                return values.get(i).value().isMapEntry()
+                        && MapExpiry.of(values).leavesNothingOf(values);
             }
         }
         return true;

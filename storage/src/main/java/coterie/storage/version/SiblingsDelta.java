@@ -46,6 +46,7 @@ public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) implements
             if (!sibling.isTombstone()
                     && !sibling.isTouched()
                     && !sibling.value().isCounterTotal()
+                    && !sibling.value().isExpiryMarker()
                     && isKnown.test(sibling)) {
                 omittedBytes += sibling.value().sizeBytes();
                 omitted.set(i);

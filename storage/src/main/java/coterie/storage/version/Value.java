@@ -41,6 +41,11 @@ public sealed interface Value permits Content, Tombstone {
         return false;
     }
 
+    /** Whether this map entry holds the expiry of its map, and no field. */
+    default boolean isExpiryMarker() {
+        return false;
+    }
+
     /**
      * Whether this is a partial total of a map's counter. Folding, which sums totals, changes and
      * removes them without a new dot.

@@ -1,0 +1,36 @@
+package coterie.storage.map;
+
+import coterie.storage.version.EntryCounts;
+import coterie.storage.version.Siblings;
+
+/** The limits on the entries of a map that hold request ids. */
+public record IdSpace(int maxEntries, long maxBytes) {
+
+    public static final int WARNING_PERCENT = 75;
+
+    /**
+     * Ids that are spread over many counters take a block each. This many bytes of the space allow
+     * one, so that the maps from both sides of a network partition fit in a frame with their dots.
+     */
+    private static final int BYTES_PER_BLOCK = 28;
+
+    public static IdSpace of(int maxMapBytes, boolean allowsBlocks) {
+        int maxBytes = MapUpdate.maxIdBytes(maxMapBytes);
+        return new IdSpace(
+                allowsBlocks
+                        ? Math.max(2 * MapUpdate.MAX_ENTRIES, maxBytes / BYTES_PER_BLOCK)
+                        : MapUpdate.MAX_ENTRIES,
+                maxBytes);
+    }
+
+    /** Expired entries do not count, because an update drops them if it needs their space. */
+    public boolean isNearlyFull(Siblings siblings, long nowMillis) {
+        return isNearlyFull(siblings) && isNearlyFull(siblings.withoutExpiredEntries(nowMillis));
+    }
+
+    private boolean isNearlyFull(Siblings siblings) {
+        EntryCounts counts = EntryCounts.of(siblings.values());
+        return 100L * counts.idEntries() / maxEntries >= WARNING_PERCENT
+                || 100 * counts.idBytes() >= WARNING_PERCENT * maxBytes;
+    }
+}

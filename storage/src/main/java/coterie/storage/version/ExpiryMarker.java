@@ -1,0 +1,101 @@
+package coterie.storage.version;
+
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The sibling that each update of an expiring map writes beside its entries. See {@link MapExpiry}.
+ *
+ * @param sibling the stored form, whose write time is the cluster time of the update
+ * @param sinceMillis when the map's generation began
+ * @param expiresAtMillis the expiry, or {@link Value#NEVER} if it was removed
+ * @param origin the marker that set this expiry: this one, unless its update only repeated it
+ * @param scope what the coordinator had seen, including the update
+ */
+record ExpiryMarker(
+        Sibling sibling, long sinceMillis, long expiresAtMillis, Dot origin, CausalContext scope) {
+
+    static Content encode(long sinceMillis, long expiresAtMillis, Dot origin, CausalContext scope) {
+        Output out = new Output();
+        out.varint(0);
+        out.u8(EntryLayout.EXPIRY_MARKER);
+        out.text("");
+        out.u64(sinceMillis);
+        out.u64(expiresAtMillis);
+        encodeDot(out, origin);
+        scope.vector().forEach(dot -> encodeDot(out, dot));
+        return new Content(Content.MAP_ENTRY_TYPE, out.toBytes());
+    }
+
+    private static void encodeDot(Output out, Dot dot) {
+        out.u64(dot.actor().incarnation());
+        out.varint(dot.actor().firstCounter());
+        out.varint(dot.counter());
+    }
+
+    static ExpiryMarker decode(Sibling sibling) {
+        try {
+            Input in = new Input(((Content) sibling.value()).bytes());
+            long revision = in.varint();
+            in.skip(2);
+            long sinceMillis = in.u64();
+            long expiresAtMillis = in.u64();
+            Dot origin = decodeDot(in);
+            List<Dot> scope = new ArrayList<>();
+            while (in.remaining() > 0) {
+                scope.add(decodeDot(in));
+            }
+            return new ExpiryMarker(
+                    sibling,
+                    sinceMillis,
+                    revision > 0 ? revision - 1 : expiresAtMillis,
+                    origin,
+                    CausalContext.of(scope, List.of()));
+        } catch (MalformedException e) {
+            throw new IllegalStateException("the expiry " + sibling.dot() + " is malformed", e);
+        }
+    }
+
+    private static Dot decodeDot(Input in) throws MalformedException {
+        return new Dot(new Actor(in.u64(), in.varint()), in.varint());
+    }
+
+    /** Whether some replica has recorded that the expiry has passed. */
+    boolean isSealed() {
+        return sibling.value().revision() > 0;
+    }
+
+    /**
+     * Stores the expiry plus 1 as the revision, so that replicas agree even if one has shortened
+     * it.
+     */
+    Sibling sealed() {
+        byte[] bytes = ((Content) sibling.value()).bytes();
+        Output out = new Output();
+        out.varint(expiresAtMillis + 1);
+        out.bytes(Arrays.copyOfRange(bytes, 1, bytes.length));
+        return new Sibling(
+                sibling.dot(),
+                sibling.writtenAtMillis(),
+                new Content(Content.MAP_ENTRY_TYPE, out.toBytes()));
+    }
+
+    /** An expiry in the past takes effect when it is written. */
+    long endMillis() {
+        return Math.max(expiresAtMillis, sibling.writtenAtMillis() + 1);
+    }
+
+    /** An update that only repeats an expiry must not undo a concurrent change of that expiry. */
+    ExpiryMarker shortenedBy(ExpiryMarker other) {
+        return other.expiresAtMillis < expiresAtMillis
+                        && sibling.writtenAtMillis() < other.endMillis()
+                        && other.scope.covers(origin)
+                        && !scope.covers(other.origin)
+                ? new ExpiryMarker(sibling, sinceMillis, other.expiresAtMillis, other.origin, scope)
+                : this;
+    }
+}

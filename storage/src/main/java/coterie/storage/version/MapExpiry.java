@@ -1,0 +1,205 @@
+package coterie.storage.version;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+
+/**
+ * Decides which entries of a map have expired.
+ *
+ * <p>Markers whose periods overlap form a <em>generation</em>, which ends with the last of them. An
+ * entry has expired if a marker of an ended generation covers it, or if it was written before that
+ * end. An update after the end begins a new generation beside the old one.
+ *
+ * <p>A replica only hides expired entries, because it may have missed a renewal. If it removed
+ * them, its context would remove them from the renewed map too.
+ */
+public final class MapExpiry {
+
+    private static final MapExpiry NONE = new MapExpiry(List.of(), _ -> false);
+
+    /** Sorted by their end, the latest first. */
+    private final List<ExpiryMarker> markers;
+
+    private final List<ExpiryMarker> live = new ArrayList<>();
+    private final List<ExpiryMarker> ended = new ArrayList<>();
+
+    private MapExpiry(List<ExpiryMarker> markers, Predicate<ExpiryMarker> hasPassed) {
+        this.markers = markers;
+        long liveSinceMillis = Value.NEVER;
+        for (ExpiryMarker marker : markers) {
+            if (!hasPassed.test(marker)) {
+                liveSinceMillis = Math.min(liveSinceMillis, marker.sinceMillis());
+            }
+        }
+        for (ExpiryMarker marker : markers) {
+            if (marker.endMillis() > liveSinceMillis) {
+                liveSinceMillis = Math.min(liveSinceMillis, marker.sinceMillis());
+                live.add(marker);
+            } else {
+                ended.add(marker);
+            }
+        }
+    }
+
+    /** The state that needs no clock: only sealed markers have passed. */
+    public static MapExpiry of(List<Sibling> siblings) {
+        if (!hasMarkers(siblings)) {
+            return NONE;
+        }
+        List<ExpiryMarker> stored =
+                (siblings instanceof PackedEntries packed
+                                ? packed.select(hash -> hash == EntryLayout.EXPIRY_MARKER_HASH)
+                                : siblings)
+                        .stream()
+                                .filter(sibling -> sibling.value().isExpiryMarker())
+                                .map(ExpiryMarker::decode)
+                                .toList();
+        List<ExpiryMarker> markers = new ArrayList<>();
+        for (ExpiryMarker marker : stored) {
+            ExpiryMarker shortest = marker;
+            for (ExpiryMarker other : stored) {
+                shortest = shortest.shortenedBy(other);
+            }
+            markers.add(shortest);
+        }
+        markers.sort(Comparator.comparingLong(ExpiryMarker::endMillis).reversed());
+        return new MapExpiry(markers, ExpiryMarker::isSealed);
+    }
+
+    public static boolean hasMarkers(List<Sibling> siblings) {
+        if (siblings instanceof PackedEntries packed) {
+            return packed.counts().markers() > 0;
+        }
+        for (int i = 0; i < siblings.size(); i++) {
+            if (siblings.get(i).value().isExpiryMarker()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** The state at this time. A slow clock does not join two generations. */
+    public MapExpiry at(long nowMillis) {
+        if (markers.isEmpty()) {
+            return this;
+        }
+        long millis =
+                markers.stream().mapToLong(ExpiryMarker::sinceMillis).reduce(nowMillis, Math::max);
+        return new MapExpiry(
+                markers, marker -> marker.isSealed() || marker.expiresAtMillis() <= millis);
+    }
+
+    /** The state in which only these markers have passed. */
+    public MapExpiry endingOnly(Predicate<Sibling> hasPassed) {
+        return new MapExpiry(markers, marker -> hasPassed.test(marker.sibling()));
+    }
+
+    /** The state in which the generations of the latest ended markers have not ended. */
+    public MapExpiry sparing(int markerCount) {
+        return ended.size() <= markerCount
+                ? NONE
+                : new MapExpiry(markers, ended.subList(markerCount, ended.size())::contains);
+    }
+
+    public boolean hasEndedGeneration() {
+        return !ended.isEmpty();
+    }
+
+    /** Whether the sibling is an entry or a marker of an ended generation. */
+    public boolean hasExpired(Sibling sibling) {
+        if (ended.isEmpty() || !sibling.value().isMapEntry()) {
+            return false;
+        }
+        if (sibling.writtenAtMillis() < ended.getFirst().endMillis()) {
+            return true;
+        }
+        for (ExpiryMarker marker : ended) {
+            if (marker.scope().covers(sibling.dot())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether there are only tombstones, markers and expired entries. */
+    public boolean leavesNothingOf(List<Sibling> siblings) {
+        // An actor's latest entries come last.
+        for (int i = siblings.size() - 1; i >= 0; i--) {
+            Sibling sibling = siblings.get(i);
+            if (!sibling.isTombstone()
+                    && !sibling.value().isExpiryMarker()
+                    && !hasExpired(sibling)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** When the current generation expires, or {@link Value#NEVER}. */
+    public long expiresAtMillis() {
+        return live.isEmpty() ? Value.NEVER : live.getFirst().expiresAtMillis();
+    }
+
+    /** The markers of the current generation. */
+    public List<Sibling> liveMarkers() {
+        return live.isEmpty() ? List.of() : live.stream().map(ExpiryMarker::sibling).toList();
+    }
+
+    /**
+     * The earliest write time that a new entry may have: the start of the generation that it joins.
+     */
+    public long sinceMillis(long nowMillis) {
+        return live.stream()
+                .mapToLong(ExpiryMarker::sinceMillis)
+                .min()
+                .orElse(
+                        ended.isEmpty()
+                                ? nowMillis
+                                : Math.max(nowMillis, ended.getFirst().endMillis()));
+    }
+
+    /**
+     * The marker that replaces the {@link #liveMarkers}.
+     *
+     * @param context the map's context after the update
+     * @param newExpiry empty to repeat the current expiry, which must exist
+     */
+    public Sibling nextMarker(
+            Dot dot, CausalContext context, long nowMillis, OptionalLong newExpiry) {
+        long sinceMillis = sinceMillis(nowMillis);
+        return new Sibling(
+                dot,
+                Math.max(nowMillis, sinceMillis),
+                ExpiryMarker.encode(
+                        sinceMillis,
+                        newExpiry.orElse(expiresAtMillis()),
+                        newExpiry.isPresent() ? dot : live.getFirst().origin(),
+                        context));
+    }
+
+    /** When the next marker can be sealed, or {@link Value#NEVER}. */
+    long nextSealMillis() {
+        long earliestMillis = Value.NEVER;
+        for (int i = 0; i < markers.size(); i++) {
+            if (!markers.get(i).isSealed()) {
+                earliestMillis = Math.min(earliestMillis, markers.get(i).expiresAtMillis());
+            }
+        }
+        return earliestMillis;
+    }
+
+    /** Seals the sibling if it is a marker whose expiry has passed. */
+    Sibling sealIfPassed(Sibling sibling, long nowMillis) {
+        for (ExpiryMarker marker : markers) {
+            if (marker.sibling().dot().equals(sibling.dot())
+                    && !marker.isSealed()
+                    && marker.expiresAtMillis() <= nowMillis) {
+                return marker.sealed();
+            }
+        }
+        return sibling;
+    }
+}

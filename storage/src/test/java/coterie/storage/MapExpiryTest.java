@@ -1,0 +1,114 @@
+package coterie.storage;
+
+import static coterie.storage.MapReplica.NOW_MILLIS;
+import static coterie.storage.MapReplica.adding;
+import static coterie.storage.MapReplica.mergeAll;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.storage.map.MapEntry;
+import coterie.storage.map.MapUpdate;
+import coterie.storage.map.MapView;
+import coterie.storage.version.Siblings;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** The races, clock errors and limits for which {@link MapExpiryModelTest} predicts no result. */
+class MapExpiryTest {
+    private static final long SOON = NOW_MILLIS + 1_000;
+    private static final long LATER = NOW_MILLIS + 9_000;
+
+    private final MapReplica a = new MapReplica(1);
+    private final MapReplica b = new MapReplica(2);
+
+    private static MapUpdate enabling(String flag) {
+        return adding(MapEntry.flag(flag));
+    }
+
+    private Set<String> flagsAt(long millis) {
+        mergeAll(a, b);
+        return MapView.of(a.siblings().visibleAt(millis, false)).flags();
+    }
+
+    @Test
+    void concurrentExpiriesKeepTheLatestForTheWholeMap() {
+        a.update(enabling("a").expiringAt(LATER));
+        b.update(enabling("b").expiringAt(SOON));
+        b.apply(new ExpireValues(SOON, SOON));
+
+        assertThat(flagsAt(LATER - 1)).containsExactly("a", "b");
+        assertThat(flagsAt(LATER)).isEmpty();
+    }
+
+    @Test
+    void anUpdateWithoutAnExpiryDoesNotUndoAConcurrentShortening() {
+        a.update(enabling("a").expiringAt(Value.NEVER));
+        mergeAll(a, b);
+        a.update(enabling("a").expiringAt(SOON));
+        b.update(enabling("b"));
+
+        assertThat(flagsAt(SOON)).isEmpty();
+        a.apply(new ExpireValues(SOON, SOON));
+        assertThat(a.siblings().isAbsent()).isTrue();
+    }
+
+    @Test
+    void anUpdateThatSurvivesADeleteStillExpires() {
+        a.update(enabling("a").expiringAt(SOON));
+        mergeAll(a, b);
+        a.write(Tombstone.TOMBSTONE, null);
+        b.update(enabling("b"));
+
+        assertThat(flagsAt(SOON - 1)).containsExactly("b");
+        assertThat(flagsAt(SOON)).isEmpty();
+    }
+
+    @Test
+    void wrongClocksDoNotMixGenerations() {
+        a.wallMillis = 2 * NOW_MILLIS;
+        a.update(enabling("old").expiringAt(SOON));
+        a.wallMillis = 0;
+        a.clusterMillis = SOON;
+        a.update(enabling("new").expiringAt(LATER));
+        mergeAll(a, b);
+        b.update(enabling("slow").expiringAt(LATER));
+
+        assertThat(flagsAt(SOON)).containsExactly("new", "slow");
+    }
+
+    @Test
+    void anUnknownOrSteppedClusterTimeDoesNotExpireTheMap() {
+        a.update(enabling("a").expiringAt(SOON));
+        a.apply(
+                new MapWrite(
+                        enabling("b").expiringAt(LATER),
+                        Siblings.NONE,
+                        null,
+                        LATER,
+                        3,
+                        NOW_MILLIS,
+                        LATER,
+                        256));
+        a.clusterMillis = Value.NO_TIME;
+        a.wallMillis = LATER;
+        a.update(enabling("c"));
+
+        assertThat(flagsAt(SOON)).containsExactly("a", "b", "c");
+    }
+
+    @Test
+    void expiredGenerationsAreLimitedAndNeverFillTheMap() {
+        for (int i = 0; i < 100; i++) {
+            a.clusterMillis += 1_000;
+            a.update(enabling("f").expiringAt(a.clusterMillis + 1_000));
+        }
+        assertThat(a.siblings().values()).hasSize(2 * (MapWrite.MAX_ENDED_MARKERS + 1));
+        a.clusterMillis += 1_000;
+
+        a.update(new MapUpdate(List.of(MapEntry.flag("x".repeat(97))), List.of(), List.of(), 100));
+
+        assertThat(a.siblings().values()).hasSize(1);
+    }
+}
