@@ -88,6 +88,7 @@ return append(newEntry("delete", bucket, key).put("overwrite", true), bucket, ke
     public Batch update(MapBucket maps, String key, Consumer<MapChanges> changes) {
         ObjectNode entry = newEntry("update", maps.bucket(), key);
         MapChanges.of(changes).addTo(entry);
+        maps.bucket().expiry().addTo(entry);
         items.add(new Item(maps.bucket(), key, false, null, (entry + "\n").getBytes(UTF_8)));
         return this;
     }

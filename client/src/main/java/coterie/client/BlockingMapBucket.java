@@ -2,6 +2,8 @@ package coterie.client;
 
 import static coterie.client.BlockingCoterie.await;
 
+import java.time.Instant;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -25,6 +27,11 @@ public final class BlockingMapBucket {
     /** See {@link MapBucket#getVersioned}. */
     public Versioned<MapValue> getVersioned(String key) {
         return await(maps.getVersioned(key));
+    }
+
+    /** See {@link MapBucket#expiresAt}. */
+    public Optional<Instant> expiresAt(String key) {
+        return await(maps.expiresAt(key));
     }
 
     /** See {@link MapBucket#update}. */

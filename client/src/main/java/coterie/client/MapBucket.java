@@ -1,5 +1,8 @@
 package coterie.client;
 
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -24,10 +27,38 @@ public final class MapBucket {
     private final Bucket<MapValue> bucket;
 
     MapBucket(Coterie client, String name) {
-        this.client = client;
+
         // The merge function is never used: a map's only possible siblings are plain values, which
         // fail to decode.
-        this.bucket = client.bucket(name, CODEC, (first, second) -> first);
+        this(client, client.bucket(name, CODEC, (first, second) -> first));
+    }
+
+    private MapBucket(Coterie client, Bucket<MapValue> bucket) {
+        this.client = client;
+        this.bucket = bucket;
+    }
+
+    /**
+     * Returns a view whose updates make the whole map expire after this time, from 1 s to 36,500
+     * days. Other updates apply the bucket's default, or else keep the map's expiry.
+     */
+    public MapBucket expiring(Duration ttl) {
+        return new MapBucket(client, bucket.expiring(ttl));
+    }
+
+    /** Returns a view whose updates make the whole map expire at this time. */
+    public MapBucket expiringAt(Instant time) {
+        return new MapBucket(client, bucket.expiringAt(time));
+    }
+
+    /** Returns a view whose updates remove the map's expiry. */
+    public MapBucket neverExpiring() {
+        return new MapBucket(client, bucket.neverExpiring());
+    }
+
+    /** See {@link Bucket#expiresAt}. */
+    public CompletableFuture<Optional<Instant>> expiresAt(String key) {
+        return bucket.expiresAt(key);
     }
 
     /** Reads a map. A key without a value is {@link MapValue#EMPTY}. */
@@ -52,7 +83,9 @@ public final class MapBucket {
      * }</pre>
      */
     public CompletableFuture<Void> update(String key, Consumer<MapChanges> changes) {
-        return client.send(MapChanges.of(changes).addTo(bucket.request("POST", key)))
+        return client.send(
+                        MapChanges.of(changes)
+                                .addTo(bucket.expiry().addTo(bucket.request("POST", key))))
                 .thenAccept(Response::successful);
     }
 

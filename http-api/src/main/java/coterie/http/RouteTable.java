@@ -131,7 +131,7 @@ final class RouteTable {
                 "/v1/kv/{bucket}/{key}",
                 onGetOrHead(ApiOperation.GET, whenReady(keys::get)),
                 on(PUT, ApiOperation.PUT, whenReadyAllowingExpiry(keys::put)),
-                on(POST, ApiOperation.UPDATE, whenReady(keys::post)),
+                on(POST, ApiOperation.UPDATE, whenReadyAllowingExpiry(keys::post)),
                 on(PATCH, ApiOperation.PUT, whenReadyAllowingExpiry(keys::touch)),
                 on(DELETE, ApiOperation.DELETE, whenReady(keys::delete)));
         // Generated clients need a separate operation for a JSON body, and so a separate path.

@@ -83,7 +83,8 @@ public record CoordinatedWrite(
     @Override
     public Change apply(RecordLookup current, DotSource dotSource) {
         Siblings existing = current.siblings().withoutExpired(clusterMillis);
-        if (value instanceof Content && existing.hasMapEntries()) {
+        if (value instanceof Content
+                && existing.withoutExpiredEntries(clusterMillis).hasMapEntries()) {
             return Change.WrongType.WRONG_TYPE;
         }
         CausalContext superseded = supersededContext(existing);
@@ -132,7 +133,8 @@ public record CoordinatedWrite(
     }
 
     private CausalContext defaultContext(Siblings existing) {
-        return value instanceof Tombstone || existing.isAbsent()
+        return value instanceof Tombstone
+                        || existing.withoutExpiredEntries(clusterMillis).isAbsent()
                 ? existing.context()
                 : CausalContext.EMPTY;
     }

@@ -9,6 +9,7 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
+import coterie.cli.options.ExpiryOptions;
 import coterie.cli.options.KeyParameters;
 import coterie.http.edge.Json;
 import java.util.List;
@@ -78,12 +79,10 @@ public final class UpdateCommand implements Subcommand {
                     "a unique id, with which increments count once if you repeat the command within 10 minutes")
     private @Nullable String requestId;
 
-    @Option(
-            names = "--force",
-            description =
-                    "proceed in a bucket with a ttl or last-write-wins, which do not apply to maps")
+    @Option(names = "--force", description = "ignore the bucket's ttl and last-write-wins")
     private boolean force;
 
+    @Mixin private final ExpiryOptions expiry = new ExpiryOptions();
     @Mixin private final KeyParameters keyParameters = new KeyParameters();
 
     @Override
@@ -119,6 +118,7 @@ public final class UpdateCommand implements Subcommand {
         Map<String, String> headers = consistency.headers(writeQuorum);
         headers.put("Content-Type", Json.CONTENT_TYPE);
         ClientOptions.Consistency.putIfNotNull(headers, "Coterie-Request-Id", requestId);
+        expiry.addTo(headers);
         ApiClient api = client.client();
         api.request(
                         "POST",

@@ -50,10 +50,20 @@ public final class MapImport {
     private final Set<String> fields = new LinkedHashSet<>();
 
     private final byte[] json;
+    private final @Nullable String expiresAt;
 
-    /** Maps cannot expire, so an expiring value with the map content type is a plain value. */
+    /** An expiring value that has only the content type of a map is a plain value. */
     static boolean isMap(ExportLine.ImportValue value) {
-        return value.contentType().equals(MapDocument.CONTENT_TYPE) && !value.expires();
+        return value.contentType().equals(MapDocument.CONTENT_TYPE)
+                && (!value.expires() || isValid(value));
+    }
+
+    private static boolean isValid(ExportLine.ImportValue map) {
+        try {
+            return !new MapImport(map).fields.isEmpty();
+        } catch (ProblemException _) {
+            return false;
+        }
     }
 
     /**
@@ -61,6 +71,7 @@ public final class MapImport {
      */
     public MapImport(ExportLine.ImportValue map) {
         json = Objects.requireNonNullElse(map.bytes(), new byte[0]);
+        expiresAt = map.expires() ? map.expiry() : null;
         try (JsonParser parser = ExportLine.FACTORY.createParser(json)) {
             if (parser.nextToken() != JsonToken.START_OBJECT) {
                 throw new IOException("it is not a JSON object");
@@ -138,6 +149,11 @@ public final class MapImport {
             update.put("increment", takeNextIncrements());
             Map<String, String> headers = new LinkedHashMap<>(target.writeHeaders());
             ClientOptions.Consistency.putIfNotNull(headers, "Coterie-Context", context);
+            if (expiresAt != null) {
+                headers.put("Coterie-Expires", expiresAt);
+            } else if (existing.stream().anyMatch(ExportLine.ImportValue::expires)) {
+                headers.put("Coterie-TTL", "none");
+            }
             headers.put(
                     REQUEST_ID, requestId(step, step == 0 && !existing.isEmpty() ? context : null));
             send(target.client(), path, headers);
@@ -159,14 +175,13 @@ public final class MapImport {
 
     private void send(ApiClient api, String path, Map<String, String> headers) {
         byte[] body = Json.bytes(update);
-        String target = path;
+        // The bucket's ttl and last-write-wins must not apply to an imported map.
+        String target = path + "?force=true";
         ApiClient.ApiResponse response = api.request("POST", target, headers, body);
-        if (response.isProblem("conflict")) {
-            // The bucket was given a TTL or last-write-wins after the map was written, so the
-            // update must be forced. Version 0.3.0 rejects the force parameter with 400.
-            target += "?force=true";
-            ApiClient.ApiResponse forced = api.request("POST", target, headers, body);
-            response = forced.status() == 400 ? response : forced;
+        if (response.status() == 400) {
+            // Version 0.3.0 rejects the force parameter.
+            target = path;
+            response = api.request("POST", target, headers, body);
         }
         if (response.isProblem("too-many-siblings")) {
             // A nearly full map has no capacity for request ids.

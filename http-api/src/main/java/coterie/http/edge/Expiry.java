@@ -121,7 +121,7 @@ public record Expiry(String originalText, long ttlMillis, long expiresAtMillis) 
         if (headers.contains(TTL) || headers.contains(EXPIRES)) {
             throw RequestRejectedException.badRequest(
                     (headers.contains(TTL) ? TTL : EXPIRES)
-                            + " applies only to PUT and PATCH of one key");
+                            + " applies only to PUT, POST and PATCH of one key");
         }
     }
 

@@ -195,7 +195,7 @@ public record BatchRoute(
             if (json == null) {
                 throw fields.invalid("has none of " + MapUpdateBody.OPERATIONS);
             }
-            if (fields.value(_ -> Value.NEVER) != null) {
+            if (fields.value() != null) {
                 throw fields.invalid("has a value, but only a put takes one");
             }
             int maxBytes = MapUpdateBody.maxBytes(route.maxValueBytes());
@@ -205,7 +205,8 @@ public record BatchRoute(
             }
             String requestId = StrongKeyHeaders.requestId("id", fields.optional("id"));
             return route.keyOperations()
-                    .parseMapUpdate(key, json, requestId, route.maxValueBytes(), false);
+                    .parseMapUpdate(
+                            key, json, requestId, route.maxValueBytes(), fields.expiry(), false);
         }
 
         private KeyWrite parseWrite(Key key, BatchBody.Entry entry) {

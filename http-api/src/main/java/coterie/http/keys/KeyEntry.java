@@ -98,7 +98,7 @@ final class KeyEntry {
                 expiry().originalText());
     }
 
-    private Expiry expiry() {
+    Expiry expiry() {
         return Expiry.parse(
                 "ttl of " + location,
                 fields.get("ttl"),
@@ -240,7 +240,7 @@ final class KeyEntry {
         return new Condition.Unchanged(version);
     }
 
-    private @Nullable Value value() {
+    @Nullable Value value() {
         List<String> presentFields = VALUE_FIELDS.stream().filter(fields::containsKey).toList();
         if (presentFields.size() > 1) {
             throw invalid("has " + presentFields + ", but may have only one of " + VALUE_FIELDS);

@@ -1,5 +1,7 @@
 package coterie.http.keys;
 
+import coterie.http.edge.Expiry;
+import coterie.storage.version.Value;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
@@ -90,11 +92,16 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
     /**
      * Parses the update of a map, as the action to {@link #put}.
      *
-     * @param isForced whether the map is exempt from the bucket's ttl and last-write-wins
+     * @param isForced whether the update is exempt from the bucket's ttl and last-write-wins
      * @throws RequestRejectedException if it is invalid, or the bucket cannot hold maps
      */
     KeyWrite parseMapUpdate(
-            Key key, byte[] json, @Nullable String requestId, int maxBytes, boolean isForced) {
+            Key key,
+            byte[] json,
+            @Nullable String requestId,
+            int maxBytes,
+            Expiry expiry,
+            boolean isForced) {
         MapUpdate update = MapUpdateBody.parse(json, requestId, maxBytes);
         if (update.added().size() > MapUpdate.MAX_ENTRIES) {
             throw new RequestRejectedException(
@@ -103,21 +110,28 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
         }
         VersionGate.require(cluster, ClusterVersion.V0_3, "the update of a map");
         BucketProperties bucket = cluster.metadata().bucket(key.bucket());
-        if (!isForced
-                && (bucket.ttlMillis() != 0
-                        || bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS)) {
-            throw new RequestRejectedException(
-                    Problem.of(
-                            ProblemCode.CONFLICT,
-                            ("the bucket '%s' has %s, which does not apply to maps; remove the"
-                                            + " property, or force the update")
-                                    .formatted(
-                                            key.bucket(),
-                                            bucket.ttlMillis() != 0
-                                                    ? "a ttl"
-                                                    : "last-write-wins")));
+        boolean usesBucketTtl =
+                !isForced && bucket.ttlMillis() != 0 && expiry.equals(Expiry.BUCKET_DEFAULT);
+        if (!isForced && bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS) {
+            throw unsuitableForMaps(key, "last-write-wins, which does not apply to maps");
+        }
+        if (usesBucketTtl && !cluster.metadata().supports(ClusterVersion.V0_5)) {
+            throw unsuitableForMaps(
+                    key, "a ttl, which does not apply to maps until the upgrade is final");
+        }
+        if (usesBucketTtl || !expiry.equals(Expiry.BUCKET_DEFAULT)) {
+            VersionGate.require(cluster, ClusterVersion.V0_5, "the expiry of a map");
+            update = update.expiringAt(expiry.resolve(cluster, key.bucket()));
         }
         return new KeyWrite.UpdateMap(update);
+    }
+
+    private static RequestRejectedException unsuitableForMaps(Key key, String property) {
+        return new RequestRejectedException(
+                Problem.of(
+                        ProblemCode.CONFLICT,
+                        "the bucket '%s' has %s; remove the property, or force the update"
+                                .formatted(key.bucket(), property)));
     }
 
     void read(
@@ -212,8 +226,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
 
     KeyResult result(Key key, KeyWrite action, RequestHeaders options, WriteOutcome outcome) {
         return switch (outcome) {
-            case WriteOutcome.Written _ when action instanceof KeyWrite.UpdateMap ->
-                    KeyResult.written(key, null);
+            case WriteOutcome.Written _ when action instanceof KeyWrite.UpdateMap(MapUpdate update) -> KeyResult.written(key, null).expiringAt(update.expiresAtMillis().orElse(Value.NEVER));
             case WriteOutcome.Written written -> {
                 meter.recordSiblings(key, written.siblingCount());
                 yield new KeyResult(
@@ -235,8 +248,8 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                                             "'"
                                                     + key
                                                     + (read.siblings().hasMapEntries()
-                                                            ? "' is a map: set its expiry with an update"
-                                                            : "' has siblings: read, merge, and write with the context and the expiry")));
+                                                            ? "' is a map: send the expiry with an update (POST)"
+                                                            : "' has siblings: read, merge, and write with the" + " context and the expiry")));
             case WriteOutcome.Rejected rejected ->
                     KeyResult.failed(key, FailureMapper.problem(key, rejected.reason(), action));
             case Failure failure -> {

@@ -4,6 +4,7 @@ import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.Expiry;
 import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Json;
 import coterie.http.edge.KeyPath;
 import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;
@@ -190,6 +191,7 @@ public final class KeyRoutes {
         rejectConditions(exchange);
         ContextTokens.ClientContext context = decodeContext(key, options);
         String requestId = StrongKeyHeaders.requestId(exchange.headers());
+        Expiry expiry = Expiry.of(exchange.headers());
         BodyReader.readAndRetain(
                 exchange,
                 MapUpdateBody.maxBytes(contentReader.maxValueBytes()),
@@ -204,6 +206,7 @@ public final class KeyRoutes {
                                                 json,
                                                 requestId,
                                                 contentReader.maxValueBytes(),
+                                                expiry,
                                                 isForced),
                                 update -> write(exchange, key, update, context, options, body)));
     }

@@ -5,8 +5,10 @@ import coterie.http.edge.Json;
 import coterie.storage.map.MapView;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
+import coterie.storage.version.MapExpiry;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,7 +27,8 @@ public final class MapDocument {
      * entries. That sibling has the lowest dot of the entries, which does not change when counters
      * are folded.
      */
-    public static Siblings clientView(Siblings siblings) {
+    public static Siblings clientView(Siblings stored) {
+        Siblings siblings = stored.withoutExpiredEntries(Value.NO_TIME);
         if (!siblings.hasMapEntries()) {
             return siblings;
         }
@@ -45,7 +48,10 @@ public final class MapDocument {
                 new Sibling(
                         Objects.requireNonNull(lowestDot),
                         latestMillis,
-                        new Content(CONTENT_TYPE, toJson(MapView.of(siblings)))));
+                        new Content(
+                                CONTENT_TYPE,
+                                toJson(MapView.of(siblings)),
+                                MapExpiry.of(siblings.values()).expiresAtMillis())));
         return Siblings.of(siblings.context(), visible);
     }
 

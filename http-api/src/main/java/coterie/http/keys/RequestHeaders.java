@@ -47,7 +47,6 @@ public record RequestHeaders(
     public static final CharSequence SESSION = HttpHeaders.createOptimized("Coterie-Session");
     public static final CharSequence OVERWRITE = HttpHeaders.createOptimized("Coterie-Overwrite");
     public static final CharSequence SIBLINGS = HttpHeaders.createOptimized("Coterie-Siblings");
-    public static final CharSequence PARTIAL = HttpHeaders.createOptimized("Coterie-Partial");
 
     RequestHeaders(
             @Nullable Integer n,

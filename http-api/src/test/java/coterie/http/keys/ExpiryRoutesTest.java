@@ -96,8 +96,8 @@ class ExpiryRoutesTest {
                 assertProblem(api.put(key, "v", EXPIRES + ": " + time), 400, time, "1970 to 9999");
             }
             assertProblem(api.put(key, "v", TTL, EXPIRES + ": " + IN_A_MINUTE), 400, "both");
-            assertProblem(api.request("GET", key, TTL), 400, "only to PUT and PATCH");
-            assertProblem(api.request("DELETE", key, TTL), 400, "only to PUT and PATCH");
+            assertProblem(api.request("GET", key, TTL), 400, "only to PUT, POST and PATCH");
+            assertProblem(api.request("DELETE", key, TTL), 400, "only to PUT, POST and PATCH");
             assertProblem(api.request("PATCH", key), 400, "Coterie-TTL");
             assertProblem(api.send("PATCH", key, "v", TTL), 400, "a body of 1 bytes");
             assertProblem(api.request("PATCH", key, TTL, "If-None-Match: *"), 400, "If-None-Match");
@@ -183,4 +183,8 @@ class ExpiryRoutesTest {
                 .containsExactly(204, 400, 400, 200);
         assertThat(results.findValuesAsText("expiresAt")).containsExactly(IN_A_MINUTE, IN_A_MINUTE);
     }
+
+@Test void mapsDoNotExpireUntilTheUpgradeIsFinal() { upgradeCluster(); String update = "{\"enable\":[\"a\"]}";
+assertProblem(api.send("POST", "/v1/kv/b/k", update, TTL), 503, "expiry of a map");
+api.put("/v1/buckets/b", "{\"ttl\":\"1h\"}"); assertProblem(api.send("POST", "/v1/kv/b/k", update), 409, "upgrade", "force"); }
 }

@@ -55,7 +55,7 @@ final class MapWritePreparation {
      * which this replica may have missed.
      */
     void update(MapUpdate update) {
-        if (update.hasRequestId()
+        if (update.needsClusterTime()
                 && shard.clusterClock().trustedMillisOrRequestGrant() == Value.NO_TIME) {
             listener.accept(Failure.NotReady.NO_CLUSTER_TIME);
         } else if (update.hasRemovals()
@@ -75,10 +75,7 @@ final class MapWritePreparation {
                 request.context(),
                 shard.environment().wallMillis(),
                 quorum.maxReplicaCount(),
-                // The latest possible time, so that a clock jump cannot expire a request id early.
-                update.hasRequestId()
-                        ? shard.clusterClock().upperBoundMillis()
-                        : shard.clusterClock().millis(),
+                shard.clusterClock().millis(), shard.clusterClock().upperBoundMillis(),
                 shard.rings().metadata().supports(ClusterVersion.V0_4)
                         ? MapUpdate.MAX_ENTRIES
                         : MapWrite.NO_BLOCKS);
@@ -96,7 +93,7 @@ final class MapWritePreparation {
                 return;
             }
             read(siblings -> {
-                if (siblings.hasMapEntries()) {
+                if (siblings.withoutExpiredEntries(shard.clusterClock().millis()).hasMapEntries()) {
                     listener.accept(outcome);
                 } else {
                     Merge merge =

@@ -132,7 +132,7 @@ final class ReadBeforeWrite {
                 || !(request.overwrites() || isLastWriteWins(bucket) || siblings.isAbsent())) {
             write(request, onOutcome);
         } else if (!request.action().isDelete()
-                && siblings.withoutExpired(shard.expiryCutoffMillis()).hasMapEntries()) {
+                && siblings.withoutExpiredEntries(shard.expiryCutoffMillis()).hasMapEntries()) {
             onOutcome.accept(new WriteOutcome.Rejected(Change.WrongType.WRONG_TYPE));
         } else {
             CausalContext context =

@@ -14,15 +14,19 @@ import coterie.cli.transfer.ImportedLine;
 import coterie.cli.transfer.MapImport;
 import coterie.client.Batch;
 import coterie.client.BlockingMapBucket;
+import coterie.client.ChangeOptions;
+import coterie.client.ChangePage;
 import coterie.client.Coterie;
 import coterie.client.MapBucket;
 import coterie.client.MapValue;
 import coterie.client.Versioned;
+import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.http.keys.MapDocument;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +35,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -48,6 +53,8 @@ class MapsEndToEndTest {
     private static final String HOME =
             "{\"counters\":{\"visits\":1},\"sets\":{\"tags\":[\"new\"]},"
                     + "\"registers\":{\"title\":\"Home\"},\"flags\":[\"public\"]}";
+
+    private static final Instant FUTURE = Instant.parse("2999-01-01T00:00:00Z");
 
     private Path directory;
     private EmbeddedCluster cluster;
@@ -68,7 +75,11 @@ class MapsEndToEndTest {
                             nodeApi.request(
                                                     "POST",
                                                     "/v1/kv/first/k",
-                                                    Map.of("Coterie-Request-Id", "id"),
+                                                    Map.of(
+                                                            "Coterie-Request-Id",
+                                                            "id",
+                                                            "Coterie-TTL",
+                                                            "1h"),
                                                     "{\"increment\":{\"n\":1}}".getBytes(UTF_8))
                                             .status()
                                     == 204);
@@ -149,7 +160,7 @@ class MapsEndToEndTest {
     }
 
     @Test
-    void mapsDoNotMixWithPlainValuesExpiryOrLastWriteWins() {
+    void mapsDoNotMixWithPlainValuesTouchesOrLastWriteWins() {
         String update = "{\"enable\":[\"a\"]}";
         api.request("PUT", "/v1/kv/mixed/plain", Map.of("Coterie-W", "all"), new byte[1])
                 .requireSuccess();
@@ -175,8 +186,14 @@ class MapsEndToEndTest {
         Map<String, String> ttl = Map.of("Coterie-TTL", "1h");
         assertThat(text(api.request("PATCH", "/v1/kv/mixed/map", ttl, null)))
                 .startsWith("409")
-                .contains("cannot expire");
-        assertThat(text(api.request("POST", "/v1/kv/mixed/map", ttl, update.getBytes(UTF_8))))
+                .contains("POST");
+        assertThat(
+                        text(
+                                api.request(
+                                        "POST",
+                                        "/v1/kv/mixed/map",
+                                        Map.of("Coterie-TTL", "0s"),
+                                        update.getBytes(UTF_8))))
                 .startsWith("400")
                 .contains("Coterie-TTL");
 
@@ -353,6 +370,7 @@ class MapsEndToEndTest {
         for (int run = 0; run < 3; run++) {
             cluster.run(0, "import", bucket, file).assertSuccess();
             cluster.run(0, "update", bucket, "k", "--increment=n=1", "--force").assertSuccess();
+            assertThat(api.get("/v1/kv/" + bucket + "/k").expires()).isNull();
             assertThat(get(bucket + "/k")).isEqualTo("200 {\"counters\":{\"n\":6}}");
         }
     }
@@ -381,6 +399,119 @@ class MapsEndToEndTest {
                     .forEach(CompletableFuture::join);
 
             assertThat(text(api.get(path))).isEqualTo("200 " + json);
+        }
+    }
+
+    @Test
+    void updatesSetKeepAndRemoveTheExpiryAndStartAgainAfterIt() {
+        Coterie all = client.with("Coterie-W", "all");
+        MapBucket maps = all.maps("expiring");
+        all.batch()
+                .update(maps.expiringAt(FUTURE), "k", map -> map.increment("n", 1))
+                .sendOrFail()
+                .join();
+        maps.update("k", map -> map.increment("n", 1)).join();
+        assertThat(maps.blocking().expiresAt("k")).contains(FUTURE);
+        maps.neverExpiring().update("k", map -> map.increment("n", 1)).join();
+        assertThat(maps.blocking().expiresAt("k")).isEmpty();
+        assertThat(maps.blocking().get("k").counter("n")).isEqualTo(3);
+
+        maps.expiringAt(Instant.EPOCH).update("k", map -> map.enable("old")).join();
+        assertThat(get("expiring/k")).startsWith("404");
+        assertThat(maps.blocking().keys("")).isEmpty();
+        maps.expiring(Duration.ofHours(1)).update("k", map -> map.increment("n", 1)).join();
+        assertThat(get("expiring/k")).isEqualTo("200 {\"counters\":{\"n\":1}}");
+
+        maps.expiringAt(Instant.EPOCH).update("k", map -> map.enable("old")).join();
+        api.request("PUT", "/v1/kv/expiring/k", Map.of(), "plain".getBytes(UTF_8)).requireSuccess();
+        assertThat(get("expiring/k")).isEqualTo("200 plain");
+    }
+
+    @Test
+    void aBucketsTtlAppliesOnlyToUpdatesWithoutForce() {
+        String update = "{\"enable\":[\"a\"]}";
+        post("default/k", update).requireSuccess();
+        api.request("PUT", "/v1/buckets/default", Map.of(), "{\"ttl\":\"1h\"}".getBytes(UTF_8))
+                .requireSuccess();
+        post("default/k?force=true", update).requireSuccess();
+        assertThat(api.get("/v1/kv/default/k").expires()).isNull();
+
+        String expires = post("default/k", update).expires();
+
+        assertThat(api.get("/v1/kv/default/k").expires()).isNotNull().isEqualTo(expires);
+    }
+
+    @Test
+    @Tag("ci")
+    void aFeedReportsAnExpiredMapAsDeleted() {
+        api.request("PUT", "/v1/buckets/fed", Map.of(), "{\"changes\":\"1h\"}".getBytes(UTF_8))
+                .requireSuccess();
+        await(
+                "the feed is ready",
+                () ->
+                        IntStream.range(0, 4)
+                                .allMatch(node ->
+                                        cluster.api(node).get("/v1/changes/fed").status() == 200));
+        BlockingMapBucket maps = client.maps("fed").expiring(Duration.ofSeconds(1)).blocking();
+        String[] cursor = {maps.changes(ChangePage.NOW, ChangeOptions.DEFAULT).cursor()};
+        maps.update("k", map -> map.increment("n", 1));
+
+        await(
+                "the expiry is reported",
+                () -> {
+                    ChangePage<MapValue> page = maps.changes(cursor[0], ChangeOptions.DEFAULT);
+                    cursor[0] = page.cursor();
+                    return page.events().stream().anyMatch(event -> event.value().isEmpty());
+                });
+    }
+
+    @Test
+    @Tag("ci")
+    void importsAndRestoresKeepTheExpiry() throws IOException {
+        cluster.run(0, "update", "saved", "a", "--increment=n=2", "--expires", FUTURE)
+                .assertSuccess();
+        cluster.run(0, "update", "saved", "b", "--increment=n=3").assertSuccess();
+        cluster.run(0, "update", "saved", "c", "--enable=f", "--expires", Instant.EPOCH)
+                .assertSuccess();
+        cluster.run(0, "update", "imported", "b", "--increment=n=3", "--ttl=1h").assertSuccess();
+        Path file =
+                Files.writeString(
+                        directory.resolve("saved.ndjson"),
+                        cluster.run(0, "export", "saved").assertSuccess());
+        Path backup = directory.resolve("backup");
+        cluster.run(0, "backup-all", backup).assertSuccess();
+
+        assertThat(cluster.run(1, "import", "imported", file).err()).contains("2 stored");
+        assertThat(cluster.run(1, "import", "imported", file).err()).contains("2 unchanged");
+        cluster.run(0, "restore-all", backup, "--bucket", "saved", "--as", "restored")
+                .assertSuccess();
+
+        for (String bucket : List.of("imported", "restored")) {
+            BlockingMapBucket maps = client.maps(bucket).blocking();
+            maps.update("a", map -> map.increment("n", 1));
+            assertThat(maps.keys("")).containsExactly("a", "b");
+            assertThat(maps.get("a")).isEqualTo(maps.get("b"));
+            assertThat(maps.expiresAt("a")).contains(FUTURE);
+            assertThat(maps.expiresAt("b")).isEmpty();
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void statusWarnsBeforeTheSpaceForIdsIsFull(@TempDir Path data) throws Exception {
+        SettingSources settings = new SettingSources();
+        settings.flag(Setting.LIMITS_VALUE_BYTES, "1KiB");
+        try (EmbeddedCluster small = new EmbeddedCluster(data, 1, settings);
+                Coterie smallClient = small.client()) {
+            BlockingMapBucket maps = smallClient.maps("busy").blocking();
+            small.awaitClusterId();
+            // The space of 5 KiB holds about 335 ids.
+            IntStream.range(0, 290)
+                    .forEach(_ -> maps.update("k", map -> map.increment("n", 1).once()));
+            await("status warns", () -> small.run(0, "status").out().contains("bucket 'busy'"));
+
+            maps.delete(maps.getVersioned("k"));
+            await("the warning ends", () -> !small.run(0, "status").out().contains("request ids"));
         }
     }
 }
