@@ -219,8 +219,8 @@ public final class Main implements Runnable {
         ToolCommands.addPlaceholders(commands);
         HelpText.addTrailingSections(commands);
         HelpText.groupCommands(commands);
-        // The put command reads its value from @FILE, so picocli must not expand that as a file of
-        // arguments.
+        // The put command reads its value from @FILE,
+        // so picocli must not expand that as a file of arguments.
         commands.setExpandAtFiles(false);
         commands.setParameterExceptionHandler(Main::onUsageError);
         commands.setExecutionExceptionHandler(Main::onFailure);

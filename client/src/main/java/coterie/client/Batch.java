@@ -59,14 +59,21 @@ public final class Batch {
     }
 
     /** Adds an {@linkplain Bucket#overwrite overwrite}. */
-public <T> Batch overwrite(Bucket<T> bucket, String key, T value) { return append(newEntry("put", bucket, key).put("overwrite", true), bucket, key, bucket.codec().encode(value)); }
+    public <T> Batch overwrite(Bucket<T> bucket, String key, T value) {
+        return append(
+                newEntry("put", bucket, key).put("overwrite", true),
+                bucket,
+                key,
+                bucket.codec().encode(value));
+    }
 
-/** Adds a {@linkplain Bucket#delete(String) delete of the key's values}. */
-public Batch delete(Bucket<?> bucket, String key) {
-// The field makes a node before 0.5.0 reject what it would do only in part.
-return append(newEntry("delete", bucket, key).put("overwrite", true), bucket, key, null); }
+    /** Adds a {@linkplain Bucket#delete(String) delete of the key's values}. */
+    public Batch delete(Bucket<?> bucket, String key) {
+        // The field makes a node before 0.5.0 reject what it would do only in part.
+        return append(newEntry("delete", bucket, key).put("overwrite", true), bucket, key, null);
+    }
 
-/** Adds a {@linkplain Bucket#delete(Versioned) delete of a previously read version}. */
+    /** Adds a {@linkplain Bucket#delete(Versioned) delete of a previously read version}. */
     public <T> Batch delete(Bucket<T> bucket, Versioned<T> previous) {
         if (previous.version() == null) {
             // A delete without a context would also remove values written after the read.
@@ -111,14 +118,22 @@ return append(newEntry("delete", bucket, key).put("overwrite", true), bucket, ke
         ObjectNode entry = newEntry(op, bucket, key);
         if (context != null) {
             entry.put("context", context);
-        } return append(entry, bucket, key, value); }
+        }
+        return append(entry, bucket, key, value);
+    }
 
-private Batch append(ObjectNode entry, Bucket<?> bucket, String key, byte @Nullable [] value) {
+    private Batch append(ObjectNode entry, Bucket<?> bucket, String key, byte @Nullable [] value) {
         if (value != null) {
             entry.put("contentType", bucket.codec().contentType()).put("base64", value);
             bucket.expiry().addTo(entry);
         }
-        items.add(new Item(bucket, key, entry.path("op").asText().equals("get"), value, (entry + "\n").getBytes(UTF_8)));
+        items.add(
+                new Item(
+                        bucket,
+                        key,
+                        entry.path("op").asText().equals("get"),
+                        value,
+                        (entry + "\n").getBytes(UTF_8)));
         return this;
     }
 

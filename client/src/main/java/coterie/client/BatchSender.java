@@ -84,7 +84,8 @@ final class BatchSender {
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         part.forEach(i -> body.writeBytes(Objects.requireNonNull(items.get(i).line())));
         Request request =
-                Request.of("POST", "/v1/batch").with(Bucket.OVERWRITE_HEADER, "false")
+                Request.of("POST", "/v1/batch")
+                        .with(Bucket.OVERWRITE_HEADER, "false")
                         .withBody("application/x-ndjson", body.toByteArray());
         Coterie partClient =
                 client.withTimeout(
@@ -156,8 +157,10 @@ final class BatchSender {
                 parser.nextToken();
                 switch (name) {
                     case "status" -> status = parser.getIntValue();
-                    case "partial" -> { return new Result(item, List.of(), null, CoterieException.partial()); }
-case "context" -> context = parser.getText();
+                    case "partial" -> {
+                        return new Result(item, List.of(), null, CoterieException.partial());
+                    }
+                    case "context" -> context = parser.getText();
                     case "problem" -> problem = parser.readValueAsTree();
                     default -> parser.skipChildren();
                 }

@@ -38,12 +38,16 @@ public final class BlockingBucket<T> {
     }
 
     /** See {@link Bucket#overwrite}. */
-public Versioned<T> overwrite(String key, T value) { return await(bucket.overwrite(key, value)); }
+    public Versioned<T> overwrite(String key, T value) {
+        return await(bucket.overwrite(key, value));
+    }
 
-/** See {@link Bucket#delete(String)}. */
-public Versioned<T> delete(String key) { return await(bucket.delete(key)); }
+    /** See {@link Bucket#delete(String)}. */
+    public Versioned<T> delete(String key) {
+        return await(bucket.delete(key));
+    }
 
-/** See {@link Bucket#delete(Versioned)}. */
+    /** See {@link Bucket#delete(Versioned)}. */
     public Versioned<T> delete(Versioned<T> previous) {
         return await(bucket.delete(previous));
     }

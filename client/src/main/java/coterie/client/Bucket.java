@@ -18,7 +18,7 @@ public final class Bucket<T> {
 
     static final String OVERWRITE_HEADER = "Coterie-Overwrite";
 
-private static final String CONTEXT_HEADER = "Coterie-Context";
+    private static final String CONTEXT_HEADER = "Coterie-Context";
 
     private final Coterie client;
     private final String name;
@@ -68,7 +68,8 @@ private static final String CONTEXT_HEADER = "Coterie-Context";
     }
 
     /**
-     * Gives a key's value a new time to live. A concurrent write or delete wins over it. It fails with the code {@code conflict} if the key has siblings.
+     * Gives a key's value a new time to live. A concurrent write or delete wins over it. It fails
+     * with the code {@code conflict} if the key has siblings.
      *
      * @return the new expiry time, or empty if the key has no value
      */
@@ -129,7 +130,9 @@ private static final String CONTEXT_HEADER = "Coterie-Context";
     public CompletableFuture<Versioned<T>> put(Versioned<T> previous, T value) {
         return client.send(
                         expiry.addTo(request("PUT", previous.key()))
-                                .with(CONTEXT_HEADER, previous.version()).with(OVERWRITE_HEADER, previous.version() == null ? "false" : null).withBody(codec.contentType(), codec.encode(value)))
+                                .with(CONTEXT_HEADER, previous.version())
+                                .with(OVERWRITE_HEADER, previous.version() == null ? "false" : null)
+                                .withBody(codec.contentType(), codec.encode(value)))
                 .thenApply(response ->
                         new Versioned<>(
                                 previous.key(),
@@ -143,23 +146,42 @@ private static final String CONTEXT_HEADER = "Coterie-Context";
     }
 
     /**
- * Replaces the values that a read would return. A concurrent write may remain as a sibling.
- * It fails with the code {@code partial} if the value was stored, but too few replicas were read.
- */
-public CompletableFuture<Versioned<T>> overwrite(String key, T value) {
-return client.send(expiry.addTo(request("PUT", key)).with(OVERWRITE_HEADER, "true").withBody(codec.contentType(), codec.encode(value)))
-.thenApply(response -> new Versioned<>(key, Optional.of(value), requireAllReplaced(expiry.requireExpiryApplied(response)))); }
+     * Replaces the values that a read would return. A concurrent write may remain as a sibling. It
+     * fails with the code {@code partial} if the value was stored, but too few replicas were read.
+     */
+    public CompletableFuture<Versioned<T>> overwrite(String key, T value) {
+        return client.send(
+                        expiry.addTo(request("PUT", key))
+                                .with(OVERWRITE_HEADER, "true")
+                                .withBody(codec.contentType(), codec.encode(value)))
+                .thenApply(response ->
+                        new Versioned<>(
+                                key,
+                                Optional.of(value),
+                                requireAllReplaced(expiry.requireExpiryApplied(response))));
+    }
 
-/** Deletes the values that a read would return. It fails like {@link #overwrite}. */
-public CompletableFuture<Versioned<T>> delete(String key) {
-return client.send(request("DELETE", key).with(OVERWRITE_HEADER, "true")).thenApply(response -> new Versioned<>(key, Optional.empty(), requireAllReplaced(response.successful()))); }
+    /** Deletes the values that a read would return. It fails like {@link #overwrite}. */
+    public CompletableFuture<Versioned<T>> delete(String key) {
+        return client.send(request("DELETE", key).with(OVERWRITE_HEADER, "true"))
+                .thenApply(response ->
+                        new Versioned<>(
+                                key, Optional.empty(), requireAllReplaced(response.successful())));
+    }
 
-/** Returns the response's context. A node before 0.5.0 reports that it has ignored the header. */
-private static @Nullable String requireAllReplaced(Response response) {
-if (response.header("Coterie-Partial") != null || (response.header("Coterie-Ignored") != null && response.header("Coterie-Siblings") == null)) { throw CoterieException.partial(); }
-return response.header(CONTEXT_HEADER); }
+    /**
+     * Returns the response's context. A node before 0.5.0 reports that it has ignored the header.
+     */
+    private static @Nullable String requireAllReplaced(Response response) {
+        if (response.header("Coterie-Partial") != null
+                || (response.header("Coterie-Ignored") != null
+                        && response.header("Coterie-Siblings") == null)) {
+            throw CoterieException.partial();
+        }
+        return response.header(CONTEXT_HEADER);
+    }
 
-/** Deletes exactly the values of a previous read or write. Concurrent values remain. */
+    /** Deletes exactly the values of a previous read or write. Concurrent values remain. */
     public CompletableFuture<Versioned<T>> delete(Versioned<T> previous) {
         if (previous.version() == null) {
             // A delete without a context would also remove values written after the read.

@@ -31,9 +31,16 @@ public final class CoterieException extends RuntimeException {
         return new CoterieException(0, "unreachable", detail, mayHaveApplied, cause);
     }
 
-    static CoterieException partial() { return new CoterieException(204, "partial", "the write was stored, but earlier values may remain, because too few replicas were read", true, null); }
+    static CoterieException partial() {
+        return new CoterieException(
+                204,
+                "partial",
+                "the write was stored, but earlier values may remain, because too few replicas were read",
+                true,
+                null);
+    }
 
-/** Converts an error response. */
+    /** Converts an error response. */
     static CoterieException of(
             int status, JsonNode problem, boolean isRead, boolean earlierAttemptMayHaveApplied) {
         String code = ProblemCodes.of(problem).orElse("http-" + status);
@@ -43,8 +50,8 @@ public final class CoterieException extends RuntimeException {
                         : status < 500
                                 || code.equals("not-ready")
                                 || code.equals("insufficient-storage");
-        // A node checks the request id before the precondition, so a 412 proves that no attempt
-        // took effect.
+        // A node checks the request id before the precondition,
+        // so a 412 proves that no attempt took effect.
         boolean mayHaveApplied =
                 !isRead && (!wasNotApplied || (earlierAttemptMayHaveApplied && status != 412));
         String detail =
@@ -83,8 +90,8 @@ public final class CoterieException extends RuntimeException {
 
     /**
      * The problem code, such as {@code precondition-failed}. The client itself can report {@code
-     * unreachable}, {@code closed}, {@code overloaded}, {@code unsupported}, {@code partial}, {@code interrupted}
-     * or, for a lock, {@code lost}.
+     * unreachable}, {@code closed}, {@code overloaded}, {@code unsupported}, {@code partial},
+     * {@code interrupted} or, for a lock, {@code lost}.
      */
     public String code() {
         return code;

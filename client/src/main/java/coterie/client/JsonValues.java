@@ -31,8 +31,8 @@ final class JsonValues {
                         .enable(SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
                         .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
                         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-        // Configured per type, because java.util.Date must remain a number, as earlier versions
-        // stored it.
+        // Configured per type, because java.util.Date must remain a number,
+        // as earlier versions stored it.
         for (Class<?> type :
                 List.of(
                         Instant.class,

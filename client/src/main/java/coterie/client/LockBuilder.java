@@ -75,8 +75,8 @@ public final class LockBuilder {
                 acquireWithin(owner, ttl, wait, abandoned)
                         .thenCompose(lock -> lock.startRenewals(callback));
         CompletableFuture<Lock> result = acquired.copy();
-        // If the caller cancels or times out, the lock must be released, or it would be renewed
-        // indefinitely.
+        // If the caller cancels or times out, the lock must be released,
+        // or it would be renewed indefinitely.
         var unused =
                 result.exceptionallyCompose(failure -> {
                     abandoned.complete(null);

@@ -15,8 +15,8 @@ public record DynamoResponse(int status, byte[] body, @Nullable ErrorType error)
                         .put("__type", "com.amazonaws.dynamodb.v20120810#" + error.type().code())
                         .put("message", error.getMessage());
         switch (error.type()) {
-            // The API capitalizes the field name for these errors, and some SDKs read only that
-            // spelling.
+            // The API capitalizes the field name for these errors,
+            // and some SDKs read only that spelling.
             case TRANSACTION_CANCELED, TRANSACTION_IN_PROGRESS, IDEMPOTENT_PARAMETER_MISMATCH ->
                     json.put("Message", error.getMessage());
             default -> {}

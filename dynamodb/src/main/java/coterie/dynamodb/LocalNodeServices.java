@@ -30,8 +30,8 @@ record LocalNodeServices(Node node) implements NodeServices {
 
     @Override
     public long clusterMillis() {
-        // Callers wait for cluster time only once, so it must stay available when the wall clock
-        // jumps.
+        // Callers wait for cluster time only once,
+        // so it must stay available when the wall clock jumps.
         long millis = node.clusterMillis();
         return millis == Value.NO_TIME ? node.clock().upperBoundMillis() : millis;
     }

@@ -145,8 +145,8 @@ class DifferentialTest {
                                         + "|The update expression attempted.*",
                                 "an action failed");
             }
-            // dynalite words syntax errors its own way, and has a second message for a start key of
-            // another partition.
+            // dynalite words syntax errors its own way,
+            // and has a second message for a start key of another partition.
             return TextNode.valueOf(
                     Requests.errorName(response)
                             + ": "

@@ -119,8 +119,8 @@ final class RandomRequests {
             item.set("g", item.get("id"));
             item.set("k", value("B"));
         }
-        // Item sizes close to a capacity unit boundary expose off-by-one errors in the size
-        // calculation.
+        // Item sizes close to a capacity unit boundary expose
+        // off-by-one errors in the size calculation.
         return item.set(
                 "x",
                 oneIn(2)

@@ -97,8 +97,8 @@ public record Advice(
         for (int r = 1; r <= n; r++) {
             double readMillis = times.readMillis(r, P99);
             for (int w = 1; w <= n; w++) {
-                // All settings use the same random numbers, so that differences between them are
-                // not noise.
+                // All settings use the same random numbers,
+                // so that differences between them are not noise.
                 double writeMillis =
                         WarsModel.quantile(seededModel(times).writeMillis(n, w, TRIALS), P99);
                 double[] freshnessDelays = freshnessDelays(times, n, r, w);

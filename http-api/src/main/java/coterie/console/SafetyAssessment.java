@@ -120,8 +120,8 @@ public record SafetyAssessment(
         reasons.addAll(regions.reasons(replicaCounts, partitions));
         replicaCounts.forEach(
                 n -> checkReplicaCount(n, ring.nonStandbyCount(), partitions, reasons));
-        // Missing members are listed first, because they are the reason why other members hold
-        // hints.
+        // Missing members are listed first,
+        // because they are the reason why other members hold hints.
         responses.entrySet().stream()
                 .filter(member -> !regions.isInUnreachableRegion(member.getKey()))
                 .sorted(Comparator.comparing(member -> !isMissing(member.getValue())))

@@ -18,8 +18,8 @@ public final class NodeLogs implements BeforeAllCallback {
     public void beforeAll(ExtensionContext context) {
         Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
         if (root.getAppender("stderr") instanceof OutputStreamAppender<ILoggingEvent> direct) {
-            // Uses a new appender, because replacing the existing appender's stream would close
-            // standard error.
+            // Uses a new appender, because replacing the existing
+            // appender's stream would close standard error.
             OutputStreamAppender<ILoggingEvent> buffered = new OutputStreamAppender<>();
             buffered.setContext(direct.getContext());
             buffered.setEncoder(direct.getEncoder());

@@ -15,7 +15,7 @@ import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Membership;
 import coterie.storage.ReplicatedRecord;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.TreeMap;

@@ -104,8 +104,8 @@ public enum Setting {
     IDLE_TIMEOUT(
             "connections.idle-timeout",
             Topic.LIMITS,
-            // Above 60 s, because a request may take that long without any traffic on its
-            // connection.
+            // Above 60 s, because a request may take
+            // that long without any traffic on its connection.
             Range.durations("61s", "1d").withDefault("2m"),
             "how long a client connection may be idle before it is closed, from 61s to 24h"),
     SLOW_TIMEOUT(

@@ -73,8 +73,8 @@ final class SettingsFile {
             sources.warn(location + " overrides its value in " + earlier.origin() + "; remove one");
         }
         boolean isNull = entry.value() instanceof Scalar scalar && scalar.isNull();
-        // An empty security setting is an error, so that a templating mistake cannot leave the node
-        // unprotected.
+        // An empty security setting is an error,
+        // so that a templating mistake cannot leave the node unprotected.
         if (isNull && setting.topic() != Setting.Topic.SECURITY) {
             if (entry.value() instanceof Scalar scalar && scalar.text().isEmpty()) {
                 sources.warn(location + " has no value, so its default is used");

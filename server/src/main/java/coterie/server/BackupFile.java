@@ -100,8 +100,8 @@ public record BackupFile(
     static void write(
             Manifest manifest, Snapshot metadataLog, DirectorySnapshot snapshot, OutputStream out)
             throws IOException {
-        // Closed only on success: closing writes the ZIP directory, which marks the backup as
-        // complete.
+        // Closed only on success: closing writes the ZIP directory,
+        // which marks the backup as complete.
         ZipOutputStream zip = new ZipOutputStream(out);
         zip.setLevel(Deflater.BEST_SPEED);
         zip.putNextEntry(new ZipEntry(MANIFEST));

@@ -23,7 +23,7 @@ import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.lmdb.NativeCode;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import coterie.storage.version.Content;
 import coterie.storage.version.DivergedException;
 import coterie.storage.version.Siblings;

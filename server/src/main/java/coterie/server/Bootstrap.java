@@ -145,8 +145,8 @@ record Bootstrap(
         if (listedMembers.isEmpty() || listedMembers.equals(members)) {
             return resumed;
         }
-        // A restored directory has no list of initial members, and this node may have been the only
-        // one.
+        // A restored directory has no list of initial members,
+        // and this node may have been the only one.
         Set<NodeId> initialMembers =
                 storedLog.initialMembers().isEmpty()
                         ? Set.of(identity.id())

@@ -14,7 +14,7 @@ import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.core.ShardCopy;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

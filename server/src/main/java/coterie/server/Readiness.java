@@ -100,8 +100,8 @@ final class Readiness {
                         case FORMER_MEMBER, DUPLICATE_PROCESS -> true;
                         case UNKNOWN_NODE, OTHER_INITIAL_MEMBERS, INCOMPATIBLE_VERSION ->
                                 !isAdmitted;
-                        // An established member starts alone if its peers' addresses now belong to
-                        // unrelated nodes.
+                        // An established member starts alone if its peers'
+                        // addresses now belong to unrelated nodes.
                         case OTHER_CLUSTER, UNTRUSTED -> !isAdmitted && isBootstrapping;
                         case null, default -> false;
                     };

@@ -240,8 +240,8 @@ public final class Server {
     }
 
     private void bind() throws StartException {
-        // Must precede any peer message, because a peer may report that this directory is an old
-        // copy.
+        // Must precede any peer message, because a peer may report
+        // that this directory is an old copy.
         node.loadDiskId(diskRegistry);
         List<ShardLoop> loops = transport.shards();
         int httpServers = Math.min(loops.size(), EventLoops.count(vertx));

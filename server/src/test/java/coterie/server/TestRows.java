@@ -23,7 +23,7 @@ import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.codec.RegisterRowCodec;
 import coterie.storage.core.ShardCopy;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;

@@ -28,8 +28,8 @@ public record KeyRange(
     private static final Comparator<byte[]> ASCENDING = Arrays::compareUnsigned;
     private static final Comparator<byte[]> DESCENDING = ASCENDING.reversed();
 
-    // This is not a compact constructor, because other modules would then not see the {@code
-    // @Nullable} annotations.
+    // This is not a compact constructor, because other modules would
+    // then not see the {@code @Nullable} annotations.
     public KeyRange(
             String bucket,
             PartitionId partition,

@@ -1,7 +1,6 @@
 package coterie.storage;
 
 import coterie.ring.Key;
-import coterie.storage.table.ShardTable;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

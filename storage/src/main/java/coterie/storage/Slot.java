@@ -20,7 +20,7 @@ public sealed interface Slot {
         public boolean accepts(Update update) {
             return switch (update) {
                 case CoordinatedWrite _,
-                        TouchWrite _,
+                        Merge.Touch _,
                         MapWrite _,
                         FoldCounters _,
                         Merge _,
@@ -50,7 +50,7 @@ public sealed interface Slot {
         public boolean accepts(Update update) {
             return switch (update) {
                 case CoordinatedWrite _,
-                        TouchWrite _,
+                        Merge.Touch _,
                         StoreHint _,
                         StoreWriteAsHint _,
                         RemoveDeliveredHint _,

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Update
         permits CoordinatedWrite,
-                TouchWrite,
+                Merge.Touch,
                 MapWrite,
                 FoldCounters,
                 Merge,

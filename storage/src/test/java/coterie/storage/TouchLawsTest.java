@@ -51,7 +51,7 @@ class TouchLawsTest {
     private static Siblings touch(MapReplica replica, Siblings read, long expiresAtMillis) {
         Content content = read.onlyContent(expiresAtMillis);
         if (content != null) {
-            apply(replica, new TouchWrite(new ReplicatedRecord(read.touched(content, 0), 3)));
+            apply(replica, new Merge.Touch(new ReplicatedRecord(read.touched(content, 0), 3)));
         }
         return replica.current.siblings();
     }

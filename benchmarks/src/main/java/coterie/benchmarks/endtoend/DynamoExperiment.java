@@ -56,8 +56,8 @@ final class DynamoExperiment {
     ExperimentResult measure() throws IOException, InterruptedException {
         try (ProcessCluster cluster = testbed.startNodes()) {
             SystemUnderTest nodes = cluster.allNodes();
-            // Preloading retries failed writes, so it also waits until the new cluster can serve
-            // collections.
+            // Preloading retries failed writes, so it also waits
+            // until the new cluster can serve collections.
             Testbed.Case strongWrites =
                     writeCase(nodes, "strong write", smallTableItems, DynamoRequests::strongWrite)
                             .preload();

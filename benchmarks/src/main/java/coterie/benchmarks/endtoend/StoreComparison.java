@@ -260,8 +260,8 @@ final class StoreComparison {
         List<String> ratios = new ArrayList<>();
         List<VariantSummary> rows = new ArrayList<>();
         Duration duration = testbed.size().jitWarmup().multipliedBy(2);
-        // Unmeasured: the commit log grows during the first two long flushes, and a new segment is
-        // written twice.
+        // Unmeasured: the commit log grows during the first two long flushes,
+        // and a new segment is written twice.
         VariantSummary _ =
                 testbed.measureSustained(
                         coterieCase.with(strictVariant(COTERIE_LABEL, Mix.W, 2)), duration);

@@ -21,8 +21,8 @@ enum GrowthDimension {
             return new GrowthPoint(this, keys, ClusterSize.THREE_NODES, BucketContents.of(keys));
         }
 
-        // Points cannot share a cluster, because the depth of a B+ tree depends on the keys of all
-        // buckets.
+        // Points cannot share a cluster,
+        // because the depth of a B+ tree depends on the keys of all buckets.
         @Override
         boolean needsClusterPerPoint() {
             return true;

@@ -43,8 +43,8 @@ public final class PreloadOrder {
                                     | index;
                         })
                         .toArray();
-        // Group numbers never use their highest bit, so no value is negative and a signed sort
-        // works.
+        // Group numbers never use their highest bit,
+        // so no value is negative and a signed sort works.
         Arrays.parallelSort(sorted);
     }
 

@@ -32,9 +32,9 @@ public sealed interface Routing {
      * @param replicasByKey for each key the indices of the endpoints of its primary replicas; equal
      *     arrays are shared
      */
+    // Never compared; an array is compact enough for one entry per key.
     @SuppressWarnings(
-            "ArrayRecordComponent") // never compared; an array is compact enough for one entry per
-    // key
+            "ArrayRecordComponent")
     record ToReplicas(int[][] replicasByKey) implements Routing {
         @Override
         public int endpointFor(int key, int preferredEndpoint, RandomGenerator random) {

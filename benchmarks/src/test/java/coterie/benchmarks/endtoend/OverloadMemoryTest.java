@@ -106,8 +106,8 @@ class OverloadMemoryTest {
 
     private static void assertHeapIsFlat(List<Long> heapSizes) {
         assertThat(heapSizes).allMatch(heap -> heap < 160);
-        // Heap usage varies with the memtable's size, so compare the minimum of each half of
-        // the samples.
+        // Heap usage varies with the memtable's size,
+        // so compare the minimum of each half of the samples.
         assertThat(Collections.min(heapSizes.subList(SAMPLES / 2, SAMPLES)))
                 .isLessThan(Collections.min(heapSizes.subList(0, SAMPLES / 2)) + 16);
     }

@@ -36,8 +36,8 @@ class InProcessClientTest {
             assertThat(client.readBack(majority)).isEqualTo(Freshness.FRESH);
             assertThat(client.readBack(new QuorumSetting(3, 3, 2))).isEqualTo(Freshness.FAILED);
 
-            // Use another key's newer context to simulate a write that the replicas have not
-            // received.
+            // Use another key's newer context to simulate a write
+            // that the replicas have not received.
             assertThat(client.write(THREE_OF_THREE, Quorum.Kind.SLOPPY)).isFalse();
             cluster.keyspace()
                     .setContext(

@@ -289,8 +289,8 @@ public void warnIfPartial() { if (header("Coterie-Partial") != null) { System.er
     private Response open(Request request, int steps, Duration wait) {
         request.headers().forEach(ApiClient::requireValidHeaderValue);
         String millis = request.headers().getOrDefault(TIMEOUT_HEADER, "");
-        // A malformed timeout is sent unchanged, so that the node rejects it and reports the valid
-        // range.
+        // A malformed timeout is sent unchanged,
+        // so that the node rejects it and reports the valid range.
         Coterie clientWithTimeout =
                 millis.matches("[0-9]{1,5}")
                         ? client.withTimeout(
@@ -412,8 +412,8 @@ public void warnIfPartial() { if (header("Coterie-Partial") != null) { System.er
                     ? "all"
                     : properties.path("r").asText();
         }
-        // Unlike a number, "quorum" and "all" are also valid when the cluster has fewer than N
-        // members.
+        // Unlike a number, "quorum" and "all" are also valid
+        // when the cluster has fewer than N members.
         return 2 * w >= n ? "quorum" : "all";
     }
 

@@ -75,8 +75,8 @@ public final class DropCommand implements Subcommand {
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (prefix != null && prefix.isEmpty()) {
-            // An empty prefix is more likely an unset shell variable than a request to delete
-            // everything.
+            // An empty prefix is more likely an unset shell variable
+            // than a request to delete everything.
             throw new ParameterException(
                     command.commandLine(), "--prefix is empty; omit it to delete the whole bucket");
         }

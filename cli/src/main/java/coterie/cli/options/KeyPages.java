@@ -153,8 +153,8 @@ public final class KeyPages {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
                 if (token == JsonToken.START_OBJECT
                         && parser.getParsingContext().getParent().inArray()) {
-                    // Replacing line breaks is safe, because JSON allows unescaped ones only
-                    // between tokens.
+                    // Replacing line breaks is safe,
+                    // because JSON allows unescaped ones only between tokens.
                     String entry = new String(EmbeddedValue.readJson(parser, page, false), UTF_8);
                     console.line(entry.replace('\n', ' ').replace('\r', ' '));
                 } else if (token == JsonToken.VALUE_STRING && "next".equals(parser.currentName())) {

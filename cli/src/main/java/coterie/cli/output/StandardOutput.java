@@ -44,8 +44,9 @@ public final class StandardOutput implements AutoCloseable {
         }
     }
 
+    // Since JDK 25, System.console() is null without a terminal.
     @SuppressWarnings(
-            "SystemConsoleNull") // since JDK 25, System.console() is null without a terminal
+            "SystemConsoleNull")
     public static boolean isTerminal() {
         var console = System.console();
         return console != null && console.isTerminal();

@@ -53,8 +53,8 @@ public final class BackupCommand implements Subcommand {
         Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
         Path partialFile = null;
         try {
-            // A temporary file is readable only by its owner, and the backup keeps those
-            // permissions.
+            // A temporary file is readable only by its owner,
+            // and the backup keeps those permissions.
             partialFile = Files.createTempFile(directory, file.getFileName() + ".", ".part");
             partialFile.toFile().deleteOnExit();
             String summary;

@@ -77,8 +77,8 @@ public final class BucketImport {
             Thread.currentThread().interrupt();
         }
         if (Thread.interrupted()) {
-            // After an interrupt, the writers discard their queued lines, so the import is
-            // incomplete.
+            // After an interrupt, the writers discard their queued lines,
+            // so the import is incomplete.
             recordFailure(Long.MAX_VALUE, interrupted());
         }
     }

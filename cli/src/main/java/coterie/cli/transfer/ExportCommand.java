@@ -212,8 +212,8 @@ public final class ExportCommand implements Subcommand {
         if (space == KeySpacePath.ORDINARY) {
             readHeaders.put("Accept", ApiClient.OBJECT_DOCUMENT_TYPE);
             ClientOptions.Consistency.putIfNotNull(readHeaders, "Coterie-R", r);
-            // List with the same R as the reads, so that the listing misses no key that they would
-            // find.
+            // List with the same R as the reads,
+            // so that the listing misses no key that they would find.
             listHeaders = KeyPages.completeListing(headers, r);
         }
         try (ExecutorService readers = Executors.newFixedThreadPool(CONCURRENT_READS)) {

@@ -219,8 +219,8 @@ writeHeaders = new LinkedHashMap<>(writeHeaders); writeHeaders.put("Coterie-Over
                 current.status() == 404 ? List.of() : valuesOf(current.body());
         if (target.isRestore()) {
             requireNoOtherValue(existing);
-            // No request adds a map to plain siblings. A plain value of the map's type reads the
-            // same.
+            // No request adds a map to plain siblings.
+            // A plain value of the map's type reads the same.
             replace(target, path, existing, values, replacedContext, writeContexts);
             mergeDuplicates(target, writeContexts);
             return true;

@@ -124,8 +124,8 @@ public final class RestoreCommand implements Subcommand {
             purgeStates.put(member.getKey(), response.as(BackupSource.RestoreConstraints.class));
         }
         for (ClusterDocument.Member member : api.status().members()) {
-            // The node must be down: that keeps the others from purging more tombstones before it
-            // restarts.
+            // The node must be down: that keeps the others from purging
+            // more tombstones before it restarts.
             if (member.id().equals(node) && member.reachable()) {
                 throw new IOException(
                         node

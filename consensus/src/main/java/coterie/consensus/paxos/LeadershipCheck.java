@@ -51,8 +51,8 @@ final class LeadershipCheck {
 
     /** Starts a round. Any round in progress is abandoned, and replies to it are ignored. */
     void startRound(Voters voters, long nowNanos) {
-        // The id is random, so that a reply sent before this node restarted cannot match the new
-        // round.
+        // The id is random, so that a reply sent before this node
+        // restarted cannot match the new round.
         round = random.nextLong();
         roundStartNanos = nowNanos;
         confirmations = new Majority(voters);

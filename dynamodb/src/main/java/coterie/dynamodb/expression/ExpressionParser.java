@@ -242,8 +242,8 @@ final class ExpressionParser {
         List<Expression> arguments = arguments();
         if (function == null) {
             recordError(ErrorKind.FUNCTION_NAME, "Invalid function name; function: " + name);
-            // Returns a dummy call so that parsing continues, because a later syntax error takes
-            // precedence.
+            // Returns a dummy call so that parsing continues,
+            // because a later syntax error takes precedence.
             return new Call(Operator.SIZE, arguments);
         }
         if (function.isUpdateOnly() != isUpdate) {
@@ -386,8 +386,8 @@ final class ExpressionParser {
                     "The expression contains too many operators; operator count: " + operatorCount);
         }
         Call call = new Call(operator, operands);
-        // In conditions, the leftmost term with an undefined placeholder or a wrong operand is
-        // reported.
+        // In conditions, the leftmost term with an undefined placeholder
+        // or a wrong operand is reported.
         recordError(isUpdate ? ErrorKind.OPERAND : ErrorKind.NAME, OperandRules.violation(call));
         return call;
     }

@@ -153,8 +153,8 @@ final class WritePlan {
         return entriesWritten
                 .thenCompose(_ -> writeItems.get())
                 .whenComplete((isWritten, failure) -> {
-                    // After an unknown outcome all entries stay, because the write may still take
-                    // effect.
+                    // After an unknown outcome all entries stay,
+                    // because the write may still take effect.
                     if (failure == null && isWritten) {
                         plans.forEach(plan -> collector.remove(plan.removed));
                         plans.forEach(

@@ -234,8 +234,8 @@ public final class BucketRoutes {
         }
         long nowMillis = cluster.clusterMillis();
         if (nowMillis != Value.NO_TIME) {
-            // After a jump of the clocks, cursors use the earlier of the times before and after the
-            // jump.
+            // After a jump of the clocks,
+            // cursors use the earlier of the times before and after the jump.
             long cursorMillis = nowMillis - 1_000 * Math.abs(cluster.clockStatus().stepSeconds());
             return new Command.SetBucket(
                     command.bucket(), command.properties(), command.forgets(), cursorMillis);

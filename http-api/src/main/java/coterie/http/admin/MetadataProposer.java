@@ -92,8 +92,8 @@ public final class MetadataProposer {
             String subject,
             Consumer<ClusterMetadata> onAccepted) {
         long remainingNanos = timeoutNanos - POLL_INTERVAL.toNanos();
-        // Once the cluster has an id, members that run 0.2.0 or 0.3.0 reject nodes of version
-        // 0.1.0.
+        // Once the cluster has an id, members that run 0.2.0
+        // or 0.3.0 reject nodes of version 0.1.0.
         if (cluster.metadata().id() != null) {
             propose(exchange, command, timeoutNanos, subject, onAccepted);
         } else if (remainingNanos > 0) {

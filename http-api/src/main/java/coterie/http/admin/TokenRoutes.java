@@ -115,8 +115,8 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposer, Access
                     }
                     boolean isCertificate = body.path("certificate").asBoolean();
                     if (isCertificate && !access.acceptsCertificates()) {
-                        // If this unusable credential were the first admin, it would lock out all
-                        // clients.
+                        // If this unusable credential were the first admin,
+                        // it would lock out all clients.
                         throw conflict(
                                 "no client can present the certificate of '"
                                         + name
@@ -236,8 +236,8 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposer, Access
                 state = result.state();
             }
         }
-        // This node's metadata may be stale, so the metadata log decides whether an unknown name
-        // exists.
+        // This node's metadata may be stale,
+        // so the metadata log decides whether an unknown name exists.
         revokeOldestTokens(
                 exchange, name, credentials.isEmpty() ? name : credentials.getFirst().name(), 0);
     }

@@ -79,8 +79,8 @@ public final class BodyReader {
             HttpExchange exchange, int limitBytes, BiConsumer<byte[], BodyReader> onBody) {
         // The callback needs the reader itself, to release the body's quota.
         BodyReader[] reader = new BodyReader[1];
-        // A body that exceeds the entire quota is rejected as too large, because a retry could
-        // never succeed.
+        // A body that exceeds the entire quota is rejected as too large,
+        // because a retry could never succeed.
         long quotaBytes = exchange.client().quotas().bytesIn().limit();
         reader[0] =
                 new BodyReader(

@@ -58,8 +58,8 @@ public record BrowserGuard(boolean localHostsOnly) {
             throw rejected(
                     "Sec-Fetch-Site is '" + site + "', but cross-origin requests are not allowed");
         }
-        // A proxy may have rewritten Host, so Origin is compared with it only if Sec-Fetch-Site is
-        // absent.
+        // A proxy may have rewritten Host,
+        // so Origin is compared with it only if Sec-Fetch-Site is absent.
         if (site == null
                 && origin != null
                 && !isSameOrigin(origin, request.authority())

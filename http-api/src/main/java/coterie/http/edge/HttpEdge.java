@@ -107,8 +107,8 @@ public final class HttpEdge {
                         .setMaxHeaderSize(MAX_HEADER_BYTES)
                         .setMaxInitialLineLength(MAX_LINE_BYTES)
                         .setHandle100ContinueAutomatically(false)
-                        // A request to upgrade to HTTP/2 gets an HTTP/1.1 response, as RFC 9110,
-                        // §7.8, allows.
+                        // A request to upgrade to HTTP/2 gets an HTTP/1.1 response,
+                        // as RFC 9110, §7.8, allows.
                         .setHttp2ClearTextEnabled(false)
                         // With either kind of WebSocket compression, Netty closes a connection that
                         // has 128 pipelined requests.
@@ -247,8 +247,8 @@ public final class HttpEdge {
             exchange.formatErrorsWith(api::reject);
         }
         exchange.framing().setConnectionClose();
-        // Incoming data is discarded during the delay. Closing immediately would reset the
-        // connection.
+        // Incoming data is discarded during the delay.
+        // Closing immediately would reset the connection.
         exchange.context()
                 .owner()
                 .setTimer(

@@ -60,8 +60,8 @@ final class EventDocuments {
             if (document == null || document.event != event) {
                 document = new Document(event);
                 ownBytes += bytes;
-                // Smaller events may be serialized on an event loop, which must not wait for a
-                // lock.
+                // Smaller events may be serialized on an event loop,
+                // which must not wait for a lock.
                 if (bytes >= Offload.MIN_BYTES) {
                     recent.set(slot, new WeakReference<>(document));
                 }

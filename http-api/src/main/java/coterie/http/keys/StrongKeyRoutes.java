@@ -63,8 +63,8 @@ public final class StrongKeyRoutes {
         Key key = KeyPath.key(target.path());
         long waitNanos = Watches.waitNanos(target.parseAllowedParameters(Set.of(Watches.WAIT)));
         StrongKeyHeaders.rejectOrdinaryKeyHeaders(exchange.headers());
-        // Checked without the value's type, so that the result does not depend on whether the key
-        // exists.
+        // Checked without the value's type,
+        // so that the result does not depend on whether the key exists.
         if (AcceptHeader.prefersObjectDocument(
                 HeaderValues.joinedValues(exchange, HttpHeaders.ACCEPT), "")) {
             throw RequestRejectedException.badRequest(

@@ -87,8 +87,8 @@ class BurstTest {
     @Timeout(60)
     void queuedRequestOfDisconnectedClientIsNotExecuted() {
         int minWrites = CLIENTS;
-        // Retries, because the kernel may report the disconnects only after the requests have
-        // started.
+        // Retries, because the kernel may report the disconnects only
+        // after the requests have started.
         for (int burst = 1; burst <= 5 * BURSTS && minWrites > CLIENTS / 2; burst++) {
             int before = putCount();
             sendAndDisconnect();

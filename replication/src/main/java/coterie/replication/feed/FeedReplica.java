@@ -82,8 +82,8 @@ public final class FeedReplica {
     }
 
     private void servePage(NodeId from, FeedPeerRequest.Changes request) {
-        // Checked before the scan, because the scan would miss records that a repair adds
-        // afterwards.
+        // Checked before the scan, because the scan would miss records
+        // that a repair adds afterwards.
         boolean wasComplete =
                 request.epoch().equals(shard.epoch()) && isComplete(request.scan().filter());
         scan(

@@ -35,7 +35,7 @@ import coterie.ring.PreferenceList;
 import coterie.ring.Target;
 import coterie.storage.HybridClock;
 import coterie.storage.ReplicatedRecord;
-import coterie.storage.TouchWrite;
+import coterie.storage.Merge;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
@@ -301,7 +301,7 @@ public final class Coordinator {
             case KeyWrite.StoreTouched(Siblings siblings) ->
                     new WriteOperation(this, request, self, quorum, mayForward, listener)
                             .start(
-                                    new TouchWrite(
+                                    new Merge.Touch(
                                             new ReplicatedRecord(
                                                     siblings, quorum.maxReplicaCount())),
                                     siblings);

@@ -138,8 +138,8 @@ final class ForwardOperation extends Operation<WriteOutcome>
      * replica may have accepted the write.
      */
     private boolean tryCoordinateAsFallback() {
-        // Map updates are excluded: counter folding cannot tell when a running total in a hint is
-        // final.
+        // Map updates are excluded: counter folding cannot tell
+        // when a running total in a hint is final.
         boolean canCoordinate =
                 !hasEnded()
                         && !(request.action() instanceof KeyWrite.UpdateMap)

@@ -309,8 +309,8 @@ public final class AntiEntropy {
 
     private void admitWaiting() {
         for (PartitionPeer pair : List.copyOf(awaitingAdmission.keySet())) {
-            // An admitted session may end immediately, and admit others before this loop reaches
-            // them.
+            // An admitted session may end immediately,
+            // and admit others before this loop reaches them.
             if (awaitingAdmission.containsKey(pair) && tryAdmit(pair)) {
                 awaitingAdmission.remove(pair).run();
             }

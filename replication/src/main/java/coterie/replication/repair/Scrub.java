@@ -9,7 +9,7 @@ import coterie.ring.PartitionId;
 import coterie.storage.RegisterRow;
 import coterie.storage.ScrubScan;
 import coterie.storage.table.RowKeys;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;

@@ -65,8 +65,8 @@ final class KeyQueues {
         if (!mayWait) {
             proposer.accept(request, listener);
             if (queue != null && request.action() instanceof StrongRequest.ResolveIntent) {
-                queue.proposeNextWaiters(); // proposes the waiters in the same round, so that no
-                // new request overtakes them
+                // Proposes the waiters in the same round, so that no new request overtakes them.
+                queue.proposeNextWaiters();
             }
             return;
         }

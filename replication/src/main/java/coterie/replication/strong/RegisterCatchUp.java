@@ -84,8 +84,8 @@ final class RegisterCatchUp {
             if (shard.rings().metadata().strong().disks().containsKey(member)) {
                 sources.add(member);
             } else {
-                sourcesNeeded--; // without a registered disk it has never voted, so there is
-                // nothing to fetch
+                // Without a registered disk it has never voted, so there is nothing to fetch.
+                sourcesNeeded--;
             }
         }
     }
@@ -106,8 +106,8 @@ final class RegisterCatchUp {
      */
     void step(LongConsumer scheduleNextStep) {
         if (!StrongPlacement.canParticipate(shard)) {
-            // The data directory may still turn out to be rolled back, which would invalidate
-            // everything fetched.
+            // The data directory may still turn out to be rolled back,
+            // which would invalidate everything fetched.
             shard.environment().schedule(0, () -> backOff(scheduleNextStep));
             return;
         }

@@ -54,8 +54,8 @@ record RegisterExpiry(
                             if (outcome instanceof StrongOutcome.Absent) {
                                 shard.recordEvent(Event.REGISTER_EXPIRED);
                             }
-                            // This replica may have missed the delete, or hold a value that was
-                            // never chosen.
+                            // This replica may have missed the delete,
+                            // or hold a value that was never chosen.
                             ifStillStored(
                                     entry, () -> repair.repair(key, _ -> onDone.run()), onDone);
                         }

@@ -108,8 +108,8 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
     private void probeThenRun(NodeId node, Runnable task) {
         Runnable onUnreachable =
                 ifStillCurrentAttempt(() -> abandonCandidate(node, ReplicaState.UNREACHABLE));
-        // The timeout grows with each attempt. Otherwise probes of a distant node would always time
-        // out.
+        // The timeout grows with each attempt.
+        // Otherwise probes of a distant node would always time out.
         long adaptiveTimeoutNanos =
                 PROBE_TIMEOUT_FACTOR * shard().latencies().hedgeAfterNanos(node);
         Environment.Timer timeout =

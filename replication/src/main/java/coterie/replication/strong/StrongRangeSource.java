@@ -149,8 +149,8 @@ record StrongRangeSource(ShardContext shard, StrongListingSource listing) implem
         AcceptorReply.CurrentState stateReply =
                 (AcceptorReply.CurrentState) acceptor.handle(AcceptorRequest.Read.READ);
         if (!stateReply.voted() && acceptor.partition().isComplete()) {
-            // Otherwise the registers copied during a join would need a single-key read in every
-            // range read.
+            // Otherwise the registers copied during a join would need
+            // a single-key read in every range read.
             listing.maintenance().scheduleRepair(key);
         }
         if (!stateReply.voted() || stateReply.state().intent() != null) {

@@ -31,7 +31,7 @@ import coterie.storage.UpdateOutcome;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.testkit.SimulatedShard;
 import coterie.storage.testkit.VirtualTime;

@@ -186,8 +186,8 @@ final class Handshake {
             return rejectUnknownNode(greeting);
         }
         if (!greeting.supports(peers.requiredVersion())) {
-            // An older node would ignore parts of the cluster metadata, including the access
-            // tokens.
+            // An older node would ignore parts of the cluster metadata,
+            // including the access tokens.
             return new Rejected(
                     RejectionReason.INCOMPATIBLE_VERSION,
                     "node " + node + " runs an older version, and the cluster's upgrade is final");

@@ -301,8 +301,8 @@ final class IncomingConnection {
                 .rejectionLog()
                 .log(String.valueOf(socket.remoteAddress().hostAddress()), reason, detail);
         if (state == State.WRITING_RESPONSE) {
-            // Part of the response is already written, and a graceful close could wait forever for
-            // the rest.
+            // Part of the response is already written,
+            // and a graceful close could wait forever for the rest.
             abort();
         } else {
             write(HandshakeFrame.rejection(reason, detail));

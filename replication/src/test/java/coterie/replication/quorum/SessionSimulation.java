@@ -133,8 +133,8 @@ final class SessionSimulation {
             case 4, 5, 6 -> heal();
             case 7, 8 -> restart(List.of(node), losesADisk && !hasLostADisk);
             case 9 -> restart(NODES, false);
-            // Hint delivery and anti-entropy are usually blocked, because they would mask the
-            // injected faults.
+            // Hint delivery and anti-entropy are usually blocked,
+            // because they would mask the injected faults.
             case 10, 11, 12 -> isRepairEnabled = random.nextInt(4) == 0;
             case 13 -> changeRing();
             default -> {}

@@ -11,7 +11,7 @@ import coterie.ring.NodeId;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StoreHint;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import coterie.storage.version.Tombstone;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -16,7 +16,7 @@ import coterie.storage.ExpectedVersion;
 import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.VersionDigest;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -20,7 +20,7 @@ import coterie.replication.testkit.ScriptedCluster;
 import coterie.ring.Key;
 import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.EngineInternals;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.transport.message.RegisterRequest;
 import coterie.ring.Member;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;

@@ -78,8 +78,8 @@ final class RangeCluster {
         if (version != ClusterVersion.V0_3) {
             nodes.applyMetadata(new Command.Upgrade(version, nodes.membership().epoch()));
         }
-        // Lets the start-up sweeps finish, because they would repair the differences that a test
-        // sets up.
+        // Lets the start-up sweeps finish,
+        // because they would repair the differences that a test sets up.
         nodes.advanceMillis(15_000);
         nodes.setMessageFilter(this::filterMessage);
     }

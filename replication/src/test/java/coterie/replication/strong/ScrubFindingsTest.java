@@ -9,7 +9,7 @@ import coterie.replication.shard.CorruptKeys;
 import coterie.replication.shard.Event;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.ring.Key;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;

@@ -26,7 +26,7 @@ import coterie.ring.Member;
 import coterie.ring.PartitionId;
 import coterie.ring.RingChange;
 import coterie.storage.table.RegisterRowReader;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;

@@ -455,8 +455,8 @@ class TransactionsTest {
 
     @Test
     void requestsForAHotKeyAreServedInTheirOrderOfArrival() {
-        // Some reordering is expected: the time to reach the proposer depends on the request's kind
-        // and node.
+        // Some reordering is expected:
+        // the time to reach the proposer depends on the request's kind and node.
         assertThat(maxReorderingOnAHotKey()).isLessThanOrEqualTo(6);
     }
 

@@ -13,7 +13,7 @@ import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.PendingRepairCodec;
 import coterie.storage.codec.RecordCodec;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.version.Dot;
 import java.nio.ByteBuffer;

@@ -26,7 +26,7 @@ import coterie.storage.StorageEngine;
 import coterie.storage.StoreHint;
 import coterie.storage.StoreWriteAsHint;
 import coterie.storage.StoredRecord;
-import coterie.storage.TouchWrite;
+import coterie.storage.Merge;
 import coterie.storage.Update;
 import coterie.storage.version.CausalContext;
 import java.util.ArrayList;
@@ -196,7 +196,7 @@ final class HintChecker {
     private static boolean countsTowardsQuorum(Update update) {
         return switch (update) {
             case StoreHint hint -> hint.isQuorumHint();
-            case CoordinatedWrite _, TouchWrite _ -> true;
+            case CoordinatedWrite _, Merge.Touch _ -> true;
             case StoreWriteAsHint _,
                     MapWrite _,
                     FoldCounters _,

@@ -81,8 +81,8 @@ final class SimulatedClient {
         } else {
             list(process, key, iteration);
         }
-        // The client continues without a response if it has waited too long, or if the process
-        // dies.
+        // The client continues without a response if it has waited too long,
+        // or if the process dies.
         long maxWait =
                 random.nextDouble() < EARLY_GIVE_UP_RATE
                         ? 5 * Scenario.MILLIS

@@ -25,7 +25,7 @@ import coterie.ring.NodeId;
 import coterie.ring.RingChange;
 import coterie.ring.Target;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;

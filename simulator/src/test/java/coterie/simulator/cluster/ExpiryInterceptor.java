@@ -25,7 +25,7 @@ import coterie.storage.StorageEngine;
 import coterie.storage.StoredRecord;
 import coterie.storage.TableScan;
 import coterie.storage.Update;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import coterie.storage.version.Content;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;

@@ -31,7 +31,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.KeyRange;
 import coterie.storage.ReplicatedRecord;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;

@@ -17,7 +17,7 @@ import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;

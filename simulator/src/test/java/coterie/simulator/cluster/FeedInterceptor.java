@@ -81,8 +81,8 @@ final class FeedInterceptor implements Interceptor {
         if (fault == FeedFault.EMITS_UNREPLICATED_STATE
                 && isLost
                 && message instanceof WriteRequest.Replicate replicate) {
-            // Fakes the acknowledgement of the read repair, so that the event's state is on only
-            // one replica.
+            // Fakes the acknowledgement of the read repair,
+            // so that the event's state is on only one replica.
             Node sender = Objects.requireNonNull(cluster.machine(from).process()).node();
             sender.peerListener()
                     .onMessage(to, new PeerReply.Stored(replicate.id(), replicate.epoch()));

@@ -34,7 +34,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.ChangeFilter;
 import coterie.storage.Stamp;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;

@@ -14,7 +14,7 @@ import coterie.ring.NodeId;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapView;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;

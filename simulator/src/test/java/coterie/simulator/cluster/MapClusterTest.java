@@ -22,7 +22,7 @@ import coterie.storage.codec.VersionCodec;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapView;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import java.math.BigInteger;

@@ -35,8 +35,8 @@ class RepairResponderTest {
                         // A wrong epoch, and a partition that does not exist.
                         new RepairRequest.TreeNode(1, new Epoch(99), PARTITION, 2, 0, 0),
                         new RepairRequest.TreeNode(2, EPOCH, NONEXISTENT_PARTITION, 2, 0, 0),
-                        // Records that the two nodes do not share, and a tree node that does not
-                        // exist.
+                        // Records that the two nodes do not share,
+                        // and a tree node that does not exist.
                         new RepairRequest.TreeNode(3, EPOCH, PARTITION, 9, 0, 0),
                         new RepairRequest.TreeNode(4, EPOCH, PARTITION, 9, 1, 16),
                         new RepairRequest.LeafVersions(

@@ -8,7 +8,7 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.table.RegisterRowReader;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

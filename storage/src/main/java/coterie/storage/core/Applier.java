@@ -8,6 +8,7 @@ import coterie.storage.CoordinatedWrite;
 import coterie.storage.ExpireValues;
 import coterie.storage.FoldCounters;
 import coterie.storage.MapWrite;
+import coterie.storage.Merge;
 import coterie.storage.Purge;
 import coterie.storage.RecordLookup;
 import coterie.storage.RegisterRows;
@@ -15,7 +16,6 @@ import coterie.storage.RegisterUpdateListener;
 import coterie.storage.Slot;
 import coterie.storage.Stamp;
 import coterie.storage.StoredRecord;
-import coterie.storage.TouchWrite;
 import coterie.storage.Update;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.UpdateOutcome.Cause;
@@ -315,7 +315,7 @@ final class Applier {
     private static boolean issuesDots(Update update) {
         return update instanceof CoordinatedWrite
                 || update instanceof MapWrite
-                || update instanceof TouchWrite
+                || update instanceof Merge.Touch
                 || update instanceof FoldCounters;
     }
 

@@ -1,8 +1,8 @@
 package coterie.storage.core;
 
+import coterie.storage.ShardTable;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.SortedSet;

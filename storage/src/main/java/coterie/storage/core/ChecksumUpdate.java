@@ -1,8 +1,8 @@
 package coterie.storage.core;
 
 import coterie.storage.KeyRange;
+import coterie.storage.ShardTable;
 import coterie.storage.table.Row;
-import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -2,6 +2,7 @@ package coterie.storage.core;
 
 import coterie.ring.Partitioner;
 import coterie.storage.RecordLookup;
+import coterie.storage.ShardTable;
 import coterie.storage.StoredRecord;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
@@ -11,7 +12,6 @@ import coterie.storage.log.LogMark;
 import coterie.storage.log.LogTail;
 import coterie.storage.table.RegisterRowReader;
 import coterie.storage.table.Row;
-import coterie.storage.table.ShardTable;
 import coterie.storage.table.SideTableReader;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;

@@ -1,6 +1,6 @@
 package coterie.storage.core;
 
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import org.jspecify.annotations.Nullable;
 
 /** Signals that the tables cannot be trusted, so that the shard must stop. */

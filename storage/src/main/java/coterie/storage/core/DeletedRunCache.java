@@ -1,9 +1,9 @@
 package coterie.storage.core;
 
 import coterie.storage.KeyRange;
+import coterie.storage.ShardTable;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.merkle.VersionDigest;
-import coterie.storage.table.ShardTable;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;

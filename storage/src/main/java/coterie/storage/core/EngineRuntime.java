@@ -2,7 +2,7 @@ package coterie.storage.core;
 
 import coterie.ring.Key;
 import coterie.storage.Mailbox;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import java.io.IOException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;

@@ -2,11 +2,11 @@ package coterie.storage.core;
 
 import coterie.ring.Key;
 import coterie.storage.ChangeListener;
+import coterie.storage.ShardTable;
 import coterie.storage.StoredRecord;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.log.CommitLog;
 import coterie.storage.table.RowChanges;
-import coterie.storage.table.ShardTable;
 import coterie.storage.table.SideTableSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;

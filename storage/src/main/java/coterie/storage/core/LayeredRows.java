@@ -1,9 +1,9 @@
 package coterie.storage.core;
 
+import coterie.storage.ShardTable;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.table.Row;
 import coterie.storage.table.Rows;
-import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,12 +1,12 @@
 package coterie.storage.core;
 
+import coterie.storage.ShardTable;
 import coterie.storage.StoredRecord;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.codec.VersionCodec;
-import coterie.storage.table.ShardTable;
 import coterie.storage.version.MapPatch;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;

@@ -2,13 +2,13 @@ package coterie.storage.core;
 
 import coterie.ring.NodeId;
 import coterie.storage.RecordLookup;
+import coterie.storage.ShardTable;
 import coterie.storage.StoredRecord;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.table.Row;
-import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

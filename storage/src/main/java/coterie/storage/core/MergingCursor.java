@@ -1,9 +1,9 @@
 package coterie.storage.core;
 
 import coterie.storage.KeyRange;
+import coterie.storage.ShardTable;
 import coterie.storage.table.Row;
 import coterie.storage.table.RowKeys;
-import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Collections;

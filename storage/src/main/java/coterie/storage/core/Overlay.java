@@ -2,8 +2,8 @@ package coterie.storage.core;
 
 import coterie.ring.NodeId;
 import coterie.storage.RecordLookup;
+import coterie.storage.ShardTable;
 import coterie.storage.table.Row;
-import coterie.storage.table.ShardTable;
 import java.util.Iterator;
 import java.util.List;
 import java.util.SortedSet;

@@ -1,8 +1,8 @@
 package coterie.storage.core;
 
 import coterie.storage.RecordLookup;
+import coterie.storage.ShardTable;
 import coterie.storage.table.Row;
-import coterie.storage.table.ShardTable;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

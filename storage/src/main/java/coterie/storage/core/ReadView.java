@@ -2,11 +2,11 @@ package coterie.storage.core;
 
 import coterie.ring.Key;
 import coterie.storage.RecordLookup;
+import coterie.storage.ShardTable;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.table.Rows;
-import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

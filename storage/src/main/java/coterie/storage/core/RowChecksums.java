@@ -1,9 +1,9 @@
 package coterie.storage.core;
 
 import coterie.storage.KeyRange;
+import coterie.storage.ShardTable;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.table.RowKeys;
-import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,10 @@ import org.jspecify.annotations.Nullable;
 final class RowChecksums {
 
     private final SortedTables store;
+
+    /** Blocks are computed from the last commit, so no other may intervene. */
+    private final ReentrantLock commitLock = new ReentrantLock();
+
     private volatile ChecksumCache cache;
     private volatile boolean isEnabled;
     private volatile boolean isComplete;
@@ -100,54 +105,65 @@ final class RowChecksums {
     }
 
     /** Begins to keep checksums. Existing rows get theirs from {@link #addToPendingRows}. */
-    synchronized void enable(long salt) throws IOException {
-        if (isEnabled) {
-            return;
+    void enable(long salt) throws IOException {
+        commitLock.lock();
+        try {
+            if (isEnabled) {
+                return;
+            }
+            List<ChecksumBlock> blocks = new ArrayList<>();
+            readLastCommit(view ->
+                    ShardTable.CHECKSUMMED.forEach(table ->
+                            blocks.add(
+                                    new ChecksumBlock(
+                                            table,
+                                            salt,
+                                            new byte[0],
+                                            null,
+                                            !isEmpty(view, table),
+                                            ByteBuffer.allocate(0)))));
+            commitBlocks(transaction ->
+                    blocks.forEach(block ->
+                            transaction.putOrRemove(
+                                    ShardTable.CHECKSUMS, block.rowKey(), block.encode())));
+        } finally {
+            commitLock.unlock();
         }
-        List<ChecksumBlock> blocks = new ArrayList<>();
-        readLastCommit(view ->
-                ShardTable.CHECKSUMMED.forEach(table ->
-                        blocks.add(
-                                new ChecksumBlock(
-                                        table,
-                                        salt,
-                                        new byte[0],
-                                        null,
-                                        !isEmpty(view, table),
-                                        ByteBuffer.allocate(0)))));
-        commitBlocks(transaction ->
-                blocks.forEach(block ->
-                        transaction.putOrRemove(
-                                ShardTable.CHECKSUMS, block.rowKey(), block.encode())));
     }
 
     /** Returns the key from which the table's rows have no checksums, or null if all have one. */
-    synchronized byte @Nullable [] firstPendingKey(ShardTable table) {
+    byte @Nullable [] firstPendingKey(ShardTable table) {
         List<ChecksumBlock> last = new ArrayList<>();
         readLastCommit(view -> last.add(ChecksumBlock.read(view, table, null)));
         return last.getFirst().isPending() ? KeyRange.successor(last.getFirst().after()) : null;
     }
 
     /** Adds the missing checksums of the rows below a key, or of all rows if it is null. */
-    synchronized void addToPendingRows(ShardTable table, byte @Nullable [] end) throws IOException {
-        ChecksumUpdate update = new ChecksumUpdate(table);
-        readLastCommit(view -> {
-            ChecksumBlock block = ChecksumBlock.read(view, table, null);
-            if (!block.isPending()) {
-                return;
-            }
-            try (SortedTables.Cursor rows = view.cursor(table)) {
-                boolean hasRow = rows.seek(KeyRange.successor(block.after()));
-                while (hasRow
-                        && (end == null
-                                || Arrays.compareUnsigned(RowKeys.copyOf(rows.key()), end) < 0)) {
-                    update.put(RowKeys.copyOf(rows.key()), rows.value());
-                    hasRow = rows.next();
+    void addToPendingRows(ShardTable table, byte @Nullable [] end) throws IOException {
+        commitLock.lock();
+        try {
+            ChecksumUpdate update = new ChecksumUpdate(table);
+            readLastCommit(view -> {
+                ChecksumBlock block = ChecksumBlock.read(view, table, null);
+                if (!block.isPending()) {
+                    return;
                 }
-                update.computeBlocksForPendingRows(block, !hasRow);
-            }
-        });
-        commitBlocks(update::writeTo);
+                try (SortedTables.Cursor rows = view.cursor(table)) {
+                    boolean hasRow = rows.seek(KeyRange.successor(block.after()));
+                    while (hasRow
+                            && (end == null
+                                    || Arrays.compareUnsigned(RowKeys.copyOf(rows.key()), end)
+                                            < 0)) {
+                        update.put(RowKeys.copyOf(rows.key()), rows.value());
+                        hasRow = rows.next();
+                    }
+                    update.computeBlocksForPendingRows(block, !hasRow);
+                }
+            });
+            commitBlocks(update::writeTo);
+        } finally {
+            commitLock.unlock();
+        }
     }
 
     private void commitBlocks(Consumer<Transaction> blocks) throws IOException {
@@ -160,28 +176,34 @@ final class RowChecksums {
     }
 
     /** Commits changes together with their checksums. */
-    synchronized void commit(Consumer<Transaction> changes) throws IOException {
-        if (!isEnabled) {
-            store.commit(changes);
-            return;
-        }
-        // Blocks are computed only once, because a compaction repeats the changes after the commit.
-        List<ChecksumUpdate> updates = new ArrayList<>();
-        store.commit(transaction -> {
-            if (updates.isEmpty()) {
-                Recorder recorder = new Recorder(transaction, new EnumMap<>(ShardTable.class));
-                changes.accept(recorder);
-                updates.addAll(recorder.updates().values());
-                cache = cache.grownFor(store.endBytes());
-                updates.forEach(update -> update.addTo(cache));
-                readLastCommit(view -> updates.forEach(update -> update.computeBlocks(view)));
-            } else {
-                changes.accept(transaction);
+    void commit(Consumer<Transaction> changes) throws IOException {
+        commitLock.lock();
+        try {
+            if (!isEnabled) {
+                store.commit(changes);
+                return;
             }
-            updates.forEach(update -> update.writeTo(transaction));
-        });
-        if (!isComplete) {
-            refresh();
+            // Blocks are computed only once, because a compaction repeats the changes after the
+            // commit.
+            List<ChecksumUpdate> updates = new ArrayList<>();
+            store.commit(transaction -> {
+                if (updates.isEmpty()) {
+                    Recorder recorder = new Recorder(transaction, new EnumMap<>(ShardTable.class));
+                    changes.accept(recorder);
+                    updates.addAll(recorder.updates().values());
+                    cache = cache.grownFor(store.endBytes());
+                    updates.forEach(update -> update.addTo(cache));
+                    readLastCommit(view -> updates.forEach(update -> update.computeBlocks(view)));
+                } else {
+                    changes.accept(transaction);
+                }
+                updates.forEach(update -> update.writeTo(transaction));
+            });
+            if (!isComplete) {
+                refresh();
+            }
+        } finally {
+            commitLock.unlock();
         }
     }
 

@@ -1,6 +1,6 @@
 package coterie.storage.core;
 
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package coterie.storage.core;
 
+import coterie.storage.ShardTable;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.SortedTables.Transaction;
-import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -2,6 +2,7 @@ package coterie.storage.core;
 
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
+import coterie.storage.ShardTable;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
@@ -12,7 +13,6 @@ import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.merkle.TreeChanges;
 import coterie.storage.merkle.TreeSnapshot;
 import coterie.storage.table.RowKeys;
-import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.SortedMap;

@@ -2,8 +2,8 @@ package coterie.storage.core;
 
 import coterie.ring.HashRange;
 import coterie.ring.PartitionId;
+import coterie.storage.ShardTable;
 import coterie.storage.merkle.TreeShape;
-import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 
 /**

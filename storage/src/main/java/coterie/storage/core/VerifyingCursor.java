@@ -1,8 +1,8 @@
 package coterie.storage.core;
 
 import coterie.storage.KeyRange;
+import coterie.storage.ShardTable;
 import coterie.storage.table.RowKeys;
-import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

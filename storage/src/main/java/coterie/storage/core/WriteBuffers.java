@@ -1,6 +1,6 @@
 package coterie.storage.core;
 
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

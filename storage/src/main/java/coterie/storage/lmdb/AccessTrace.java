@@ -1,6 +1,6 @@
 package coterie.storage.lmdb;
 
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

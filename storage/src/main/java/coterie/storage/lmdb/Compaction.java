@@ -1,12 +1,12 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.ShardTable;
 import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.DiskSpace;
 import coterie.storage.core.SortedTables;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,10 +1,10 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.ShardTable;
 import coterie.storage.core.Engine;
 import coterie.storage.core.ShardCopy;
 import coterie.storage.core.ShardSnapshot;
 import coterie.storage.core.WritePause;
-import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;

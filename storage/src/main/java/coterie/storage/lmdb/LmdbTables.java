@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.ShardTable;
 import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.SortedTables;
 import coterie.storage.core.SortedTables.Reader;
@@ -7,7 +8,6 @@ import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.core.TableUsage;
 import coterie.storage.lmdb.DirectoryRejectedException.Reason;
-import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -1,9 +1,9 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.ShardTable;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.core.ClosedStoreException;
 import coterie.storage.core.SortedTables;
-import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

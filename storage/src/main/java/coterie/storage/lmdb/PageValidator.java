@@ -1,7 +1,7 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.ShardTable;
 import coterie.storage.core.CorruptShardException;
-import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

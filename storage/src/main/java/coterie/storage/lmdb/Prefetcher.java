@@ -2,11 +2,11 @@ package coterie.storage.lmdb;
 
 import coterie.ring.Key;
 import coterie.storage.Mailbox;
+import coterie.storage.ShardTable;
 import coterie.storage.core.ClosedStoreException;
 import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.EngineRuntime.PointRead;
 import coterie.storage.core.Tables;
-import coterie.storage.table.ShardTable;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.ArrayBlockingQueue;

@@ -5,6 +5,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.RegisterRow;
 import coterie.storage.RegisterRows;
+import coterie.storage.ShardTable;
 import coterie.storage.Stamp;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RegisterRowCodec;

@@ -7,6 +7,7 @@ import coterie.storage.ChangeIndexStep;
 import coterie.storage.ChangePosition;
 import coterie.storage.DotSource;
 import coterie.storage.RegisterRow;
+import coterie.storage.ShardTable;
 import coterie.storage.Stamp;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;

@@ -5,6 +5,7 @@ import coterie.ring.Partitioner;
 import coterie.storage.ChangeFilter;
 import coterie.storage.ChangePosition;
 import coterie.storage.ChangeScan;
+import coterie.storage.ShardTable;
 import coterie.storage.Stamp;
 import coterie.storage.StampScan;
 import coterie.storage.binary.Input;

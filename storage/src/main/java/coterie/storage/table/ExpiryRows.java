@@ -3,6 +3,7 @@ package coterie.storage.table;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.ExpiryScan;
+import coterie.storage.ShardTable;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;

@@ -1,6 +1,7 @@
 package coterie.storage.table;
 
 import coterie.ring.NodeId;
+import coterie.storage.ShardTable;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;

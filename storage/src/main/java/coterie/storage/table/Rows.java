@@ -1,5 +1,6 @@
 package coterie.storage.table;
 
+import coterie.storage.ShardTable;
 import coterie.storage.binary.MalformedException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -5,6 +5,7 @@ import coterie.ring.NodeId;
 import coterie.storage.Hint;
 import coterie.storage.HintLookup;
 import coterie.storage.RecordLookup;
+import coterie.storage.ShardTable;
 import coterie.storage.Slot;
 import coterie.storage.StoredRecord;
 import coterie.storage.TombstoneScan;

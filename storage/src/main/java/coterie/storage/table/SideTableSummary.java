@@ -3,6 +3,7 @@ package coterie.storage.table;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
+import coterie.storage.ShardTable;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;

@@ -12,6 +12,7 @@ import coterie.storage.HintLookup;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.Purge;
+import coterie.storage.ShardTable;
 import coterie.storage.Slot;
 import coterie.storage.StoreHint;
 import coterie.storage.StoredRecord;

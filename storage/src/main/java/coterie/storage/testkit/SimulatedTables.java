@@ -1,11 +1,11 @@
 package coterie.storage.testkit;
 
+import coterie.storage.ShardTable;
 import coterie.storage.core.Flusher;
 import coterie.storage.core.SortedTables;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.core.TableUsage;
-import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

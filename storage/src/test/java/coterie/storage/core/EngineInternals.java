@@ -1,8 +1,8 @@
 package coterie.storage.core;
 
+import coterie.storage.ShardTable;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.LogTail;
-import coterie.storage.table.ShardTable;
 import coterie.storage.testkit.SimulatedDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;

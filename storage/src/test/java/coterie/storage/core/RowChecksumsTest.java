@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
+import coterie.storage.ShardTable;
 import coterie.storage.codec.RegisterRowCodec;
 import coterie.storage.table.Row;
-import coterie.storage.table.ShardTable;
 import coterie.storage.testkit.SimulatedDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import coterie.storage.ShardTable;
 import coterie.storage.core.DiskSpace;
 import coterie.storage.core.SortedTables.Cursor;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.table.ShardTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

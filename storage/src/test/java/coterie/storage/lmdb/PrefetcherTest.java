@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
 import coterie.storage.RecordLookup;
+import coterie.storage.ShardTable;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
@@ -11,7 +12,6 @@ import coterie.storage.codec.RecordCodec;
 import coterie.storage.core.EngineRuntime.PointRead;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.table.ShardTable;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -18,13 +18,13 @@ import coterie.storage.RegisterRow;
 import coterie.storage.RegisterRowUpdate;
 import coterie.storage.RegisterUpdateListener;
 import coterie.storage.ScrubScan;
+import coterie.storage.ShardTable;
 import coterie.storage.Slot;
 import coterie.storage.Update;
 import coterie.storage.core.Engine;
 import coterie.storage.core.EngineInternals;
 import coterie.storage.core.ShardCopyReader;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.table.ShardTable;
 import coterie.storage.version.Content;
 import coterie.storage.version.Value;
 import java.io.ByteArrayInputStream;
@@ -91,7 +91,9 @@ final class SampleDirectory {
     private static <T> @Nullable T await(Engine engine, Consumer<Consumer<T>> request) {
         CompletableFuture<T> result = new CompletableFuture<>();
         request.accept(result::complete);
-        while (!result.isDone() && !engine.isStopped()) { Thread.onSpinWait(); }
+        while (!result.isDone() && !engine.isStopped()) {
+            Thread.onSpinWait();
+        }
         return result.getNow(null);
     }
 

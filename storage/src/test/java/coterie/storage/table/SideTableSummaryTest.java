@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
+import coterie.storage.ShardTable;
 import coterie.storage.binary.MalformedException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -85,8 +85,8 @@ final class GuardedCommand {
             } else if (hasPendingSignal.getAndSet(false) && !isLockLost) {
                 processes.forwardSignal();
             }
-            // Each renewal runs on its own thread, so that a hanging request does not delay the
-            // next renewal.
+            // Each renewal runs on its own thread,
+            // so that a hanging request does not delay the next renewal.
             boolean isRenewalDue = ElapsedTime.nanos() - renewedNanos >= lock.ttlNanos() / 6;
             if (action != LockAction.NOTHING && isRenewalDue) {
                 renewedNanos = ElapsedTime.nanos();

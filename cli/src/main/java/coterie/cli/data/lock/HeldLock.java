@@ -87,8 +87,8 @@ final class HeldLock {
                             new HeldLock(
                                     client, path, parseGrant(response.requireSuccess(), sentNanos));
                 }
-                // The TTL counts from when the request was sent, so a long wait requires an
-                // immediate renewal.
+                // The TTL counts from when the request was sent,
+                // so a long wait requires an immediate renewal.
                 if (lock.dueAction() == LockAction.NOTHING || lock.renew()) {
                     return lock;
                 }

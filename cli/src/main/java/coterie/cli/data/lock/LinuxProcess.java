@@ -41,8 +41,8 @@ final class LinuxProcess {
 
     /** Keeps signals that bypass the shutdown hooks from ending this process. */
     static void ignoreFatalSignals() {
-        // Children would inherit SIG_IGN, but not a handler. The harmless getpid serves as a no-op
-        // handler.
+        // Children would inherit SIG_IGN, but not a handler.
+        // The harmless getpid serves as a no-op handler.
         long handler = address("getpid").address();
         IntStream.concat(
                         Arrays.stream(FATAL_SIGNALS),

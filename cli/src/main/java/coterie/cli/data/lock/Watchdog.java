@@ -56,8 +56,8 @@ final class Watchdog implements AutoCloseable {
     /** Returns once the shell ignores signals. */
     static Watchdog start() throws IOException {
         List<String> command = new ArrayList<>();
-        // In its own session, the shell is unaffected by a SIGKILL or SIGSTOP sent to this process
-        // group.
+        // In its own session, the shell is unaffected by a SIGKILL
+        // or SIGSTOP sent to this process group.
         installed("/usr/bin/setsid", "/bin/setsid").limit(1).forEach(command::add);
         command.add(installed("/bin/bash").findFirst().orElse("/bin/sh"));
         command.addAll(List.of("-c", SCRIPT));

@@ -138,8 +138,8 @@ class LockSignalsTest {
 
         signal(name, lockProcess.pid());
 
-        // The killed worker may remain a zombie while the lock process is suspended. A zombie has
-        // no command.
+        // The killed worker may remain a zombie while the lock process is suspended.
+        // A zombie has no command.
         await("the worker is killed", () -> worker.info().command().isEmpty());
         assertThat(acquire("10s")).isEqualTo(200);
     }

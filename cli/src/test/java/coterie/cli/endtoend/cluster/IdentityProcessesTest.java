@@ -140,8 +140,8 @@ class IdentityProcessesTest {
         NodeUnderTest n1 = launch("one", "n1", 0, "--cluster", initialMembers);
         NodeUnderTest n2 = launch("two", "n2", 1, "--cluster", initialMembers);
         awaitReady(n1, n2);
-        // Pause the node to mimic a volume snapshot, since a running node replaces files during the
-        // copy.
+        // Pause the node to mimic a volume snapshot,
+        // since a running node replaces files during the copy.
         n2.pause();
         copy("two", "copy");
         n2.resume();

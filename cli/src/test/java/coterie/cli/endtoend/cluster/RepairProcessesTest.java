@@ -161,8 +161,8 @@ class RepairProcessesTest {
             inParallel(
                     keys,
                     key -> {
-                        // Each node has the value as a primary, or as a hint for a primary on the
-                        // other side.
+                        // Each node has the value as a primary,
+                        // or as a hint for a primary on the other side.
                         assertThat(readReplica(cluster, 0, key)).contains("\"left" + key + "\"");
                         assertThat(readReplica(cluster, 1, key)).contains("\"left" + key + "\"");
                         assertThat(readReplica(cluster, 2, key)).contains("\"right" + key + "\"");

@@ -78,9 +78,9 @@ final class StrongKeyLoad implements AutoCloseable {
                 history.recordOutcome(request, outcome, System.nanoTime());
             }
             if (outcome instanceof Failure) {
+                // Otherwise a dead node's clients would flood the history.
                 retryPermits
-                        .acquireUninterruptibly(); // otherwise a dead node's clients would flood
-                // the history
+                        .acquireUninterruptibly();
             } else {
                 completed.incrementAndGet();
             }

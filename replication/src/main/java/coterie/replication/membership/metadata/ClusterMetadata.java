@@ -53,8 +53,8 @@ public record ClusterMetadata(
         credentials = Collections.unmodifiableSortedMap(new TreeMap<>(credentials));
         addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
         buckets = Collections.unmodifiableSortedMap(new TreeMap<>(buckets));
-        // No command sets version 0.2 explicitly. It is implied by the first use of one of its
-        // features.
+        // No command sets version 0.2 explicitly.
+        // It is implied by the first use of one of its features.
         if (id != null || strong.hasReplicaCount() || !credentials.isEmpty()) {
             version = version.max(ClusterVersion.V0_2);
         }

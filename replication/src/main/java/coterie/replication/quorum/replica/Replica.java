@@ -189,8 +189,8 @@ public final class Replica {
         if (rejection == null
                 && !shard.placement()
                         .shouldReceive(partition, shard.self(), request.record().replicaCount())) {
-            // This node is losing the record's partition, and may already have finished handing it
-            // over.
+            // This node is losing the record's partition,
+            // and may already have finished handing it over.
             rejection = Reason.MISDIRECTED;
         }
         if (rejection != null) {

@@ -89,8 +89,8 @@ public final class DroppedHintRepair {
             boolean isForDroppedHint = repair.reason() == PendingRepair.Reason.MISSED_HINT;
             if (isForDroppedHint
                     && !shard.placement().isReplica(repair.partition(), repair.peer())) {
-                // The target is no longer a replica, and its successors were compared with all old
-                // replicas.
+                // The target is no longer a replica,
+                // and its successors were compared with all old replicas.
                 shard.engine()
                         .updatePendingRepairs(
                                 new PendingRepairChange.MarkRepaired(repair, commit), () -> {});
@@ -160,8 +160,8 @@ public final class DroppedHintRepair {
     }
 
     private void queryTarget(PendingRepair repair, HintsCleared hintsCleared) {
-        // Sends a duration, because the nodes share no clock. Network delay only makes the check
-        // stricter.
+        // Sends a duration, because the nodes share no clock.
+        // Network delay only makes the check stricter.
         long minElapsedNanos =
                 (long) ((shard.environment().nanos() - hintsCleared.nanos()) * MIN_PEER_CLOCK_RATE);
         int withinMillis = (int) Math.min(Integer.MAX_VALUE, minElapsedNanos / NANOS_PER_MILLI);

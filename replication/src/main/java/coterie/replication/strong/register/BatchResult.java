@@ -129,8 +129,8 @@ final class BatchResult {
         if (earlierResult != null) {
             return earlierResult;
         }
-        // Excludes the receipts of this round, because more receipts with the same ballot may
-        // follow.
+        // Excludes the receipts of this round,
+        // because more receipts with the same ballot may follow.
         Receipts receipts = before.receipts();
         boolean mayBeArchived =
                 state.receipts().archivedUpTo().isAbove(idempotency.receiptsCheckedUpTo());

@@ -31,8 +31,8 @@ record IntentResolver(DeadlineScope scope) {
                     if (outcome instanceof RawRegister observed) {
                         listener.accept(observed);
                     } else {
-                        // Only a faulty peer returns another outcome, and that must not crash this
-                        // shard.
+                        // Only a faulty peer returns another outcome,
+                        // and that must not crash this shard.
                         scope.retry(() -> inspect(key, listener));
                     }
                 });

@@ -75,8 +75,8 @@ public final class MessageCodec {
                     ? new UnknownRequest(id, epoch)
                     : new UnknownReply(id, epoch);
         } catch (IllegalArgumentException e) {
-            // Constructors validate their arguments. Here a violation means a malformed frame, not
-            // a bug.
+            // Constructors validate their arguments.
+            // Here a violation means a malformed frame, not a bug.
             throw new MalformedException(String.valueOf(e.getMessage()));
         }
     }

@@ -23,8 +23,8 @@ class RecordRecoveryTest {
         ShardFixture fixture = new ShardFixture(3, 8);
         Key key = ShardFixture.key(1);
         fixture.store(fixture.n1(), key, ShardFixture.siblingsWithCounter(1));
-        fixture.restartN1(); // flushes the commit log to the tables, where the record can be
-        // corrupted
+        // Flushes the commit log to the tables, where the record can be corrupted.
+        fixture.restartN1();
         assertThat(fixture.diskOfN1().corrupt(fixture.ring().partitioner().of(key), key)).isTrue();
         fixture.rewriteMessagesFromN2(message ->
                 message instanceof PeerReply.ReadReply reply

@@ -13,7 +13,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.StoredRecord;
-import coterie.storage.table.ShardTable;
+import coterie.storage.ShardTable;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;

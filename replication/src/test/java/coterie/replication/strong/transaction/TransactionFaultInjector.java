@@ -107,8 +107,8 @@ final class TransactionFaultInjector {
         if (record.isOpen()
                 && (fault == TransactionFault.REPEATS_OPEN
                         || fault == TransactionFault.REOPENS_PURGED_RECORD)) {
-            // These two faults differ only in whether the coordinator or the register duplicates
-            // the write.
+            // These two faults differ only in whether the coordinator
+            // or the register duplicates the write.
             applyLate(request, version);
         }
         return coordinator.apply(request, version);

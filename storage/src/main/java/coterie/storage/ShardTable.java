@@ -1,4 +1,4 @@
-package coterie.storage.table;
+package coterie.storage;
 
 import coterie.storage.binary.MalformedException;
 import java.util.EnumSet;
