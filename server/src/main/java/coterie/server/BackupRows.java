@@ -1,7 +1,7 @@
 package coterie.server;
 
-import coterie.storage.core.ShardCopyReader;
 import coterie.storage.ShardTable;
+import coterie.storage.core.ShardCopyReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

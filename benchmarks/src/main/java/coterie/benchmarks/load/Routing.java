@@ -33,8 +33,7 @@ public sealed interface Routing {
      *     arrays are shared
      */
     // Never compared; an array is compact enough for one entry per key.
-    @SuppressWarnings(
-            "ArrayRecordComponent")
+    @SuppressWarnings("ArrayRecordComponent")
     record ToReplicas(int[][] replicasByKey) implements Routing {
         @Override
         public int endpointFor(int key, int preferredEndpoint, RandomGenerator random) {

@@ -1,7 +1,5 @@
 package coterie.cli.api;
 
-import java.util.function.Function;
-
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -30,6 +28,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -156,14 +155,31 @@ public final class ApiClient {
             @Nullable String context,
             @Nullable String etag,
             @Nullable String contentType,
-            @Nullable String expires, byte[] body, Function<String, @Nullable String> headers) {
+            @Nullable String expires,
+            byte[] body,
+            Function<String, @Nullable String> headers) {
 
-public ApiResponse(int status, @Nullable String context, @Nullable String etag, @Nullable String contentType, @Nullable String expires, byte[] body) { this(status, context, etag, contentType, expires, body, _ -> null); }
+        public ApiResponse(
+                int status,
+                @Nullable String context,
+                @Nullable String etag,
+                @Nullable String contentType,
+                @Nullable String expires,
+                byte[] body) {
+            this(status, context, etag, contentType, expires, body, _ -> null);
+        }
 
-public @Nullable String header(String name) { return headers.apply(name); }
+        public @Nullable String header(String name) {
+            return headers.apply(name);
+        }
 
-/** For the response to a delete or an overwrite. */
-public void warnIfPartial() { if (header("Coterie-Partial") != null) { System.err.println("coterie: warning: too few replicas responded, so earlier values may survive"); } }
+        /** For the response to a delete or an overwrite. */
+        public void warnIfPartial() {
+            if (header("Coterie-Partial") != null) {
+                System.err.println(
+                        "coterie: warning: too few replicas responded, so earlier values may survive");
+            }
+        }
 
         /**
          * Returns this response.
@@ -326,7 +342,8 @@ public void warnIfPartial() { if (header("Coterie-Partial") != null) { System.er
                     response.header("ETag"),
                     response.header("Content-Type"),
                     response.header("Coterie-Expires"),
-                    response.body(), response::header);
+                    response.body(),
+                    response::header);
         } catch (CoterieException e) {
             throw new UnreachableException(e);
         }

@@ -1,13 +1,12 @@
 package coterie.cli.data;
 
-import coterie.cli.options.HiddenOptions;
-
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
+import coterie.cli.options.HiddenOptions;
 import coterie.cli.options.KeyParameters;
 import coterie.cli.options.StrongOptions;
 import java.util.HashMap;
@@ -20,7 +19,8 @@ import picocli.CommandLine.Mixin;
         name = "delete",
         description = "Deletes a key. It succeeds whether or not the key exists.",
         footer = "coterie delete cities zurich",
-        modelTransformer = HiddenOptions.IfAbsent.class, mixinStandardHelpOptions = true)
+        modelTransformer = HiddenOptions.IfAbsent.class,
+        mixinStandardHelpOptions = true)
 public final class DeleteCommand implements Subcommand {
 
     private static final String CONTEXT_HEADER = "Coterie-Context";
@@ -48,18 +48,33 @@ public final class DeleteCommand implements Subcommand {
         fencingToken.addTo(headers);
         ApiClient api = client.client();
         boolean deletesAll = space == KeySpacePath.ORDINARY && !headers.containsKey(CONTEXT_HEADER);
-if (deletesAll && !headers.containsKey("Coterie-N") && !headers.containsKey("Coterie-Consistency")) { try { headers.put("Coterie-R", api.overlappingReadQuorum(keyParameters.bucket(), headers)); } catch (ProblemException _) {
-// The bucket's r applies, and the delete reports any problem that affects it too.
-} }
-ApiClient.ApiResponse response = api.request("DELETE", keyParameters.path(api, space), headers, null).requireSuccess();
-if (deletesAll) {
-if (response.header("Coterie-Siblings") == null) { deleteRemainingValues(api, headers, response.context()); } else { response.warnIfPartial(); }
-warnIfStrongKeyExists(api); }
+        if (deletesAll
+                && !headers.containsKey("Coterie-N")
+                && !headers.containsKey("Coterie-Consistency")) {
+            try {
+                headers.put(
+                        "Coterie-R", api.overlappingReadQuorum(keyParameters.bucket(), headers));
+            } catch (ProblemException _) {
+                // The bucket's r applies, and the delete reports any problem that affects it too.
+            }
+        }
+        ApiClient.ApiResponse response =
+                api.request("DELETE", keyParameters.path(api, space), headers, null)
+                        .requireSuccess();
+        if (deletesAll) {
+            if (response.header("Coterie-Siblings") == null) {
+                deleteRemainingValues(api, headers, response.context());
+            } else {
+                response.warnIfPartial();
+            }
+            warnIfStrongKeyExists(api);
+        }
         return 0;
     }
 
     /**
-     * Reads the key and deletes any remaining values, because nodes before 0.5.0 delete only those that the coordinator has.
+     * Reads the key and deletes any remaining values, because nodes before 0.5.0 delete only those
+     * that the coordinator has.
      */
     private void deleteRemainingValues(
             ApiClient api, Map<String, String> headers, @Nullable String context) {

@@ -1,9 +1,8 @@
 package coterie.cli.data;
 
-import coterie.cli.api.ProblemException;
-
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
+import coterie.cli.api.ProblemException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.ExpiryOptions;
@@ -52,10 +51,15 @@ public final class PutCommand implements Subcommand {
     @Option(names = "--json", description = "the same as --content-type application/json")
     private boolean json;
 
-    @Option(names = "--overwrite", negatable = true, description = "without --context, replace the key's values instead of adding a sibling" + " (default: the bucket's overwrite)")
-private @Nullable Boolean overwrite;
+    @Option(
+            names = "--overwrite",
+            negatable = true,
+            description =
+                    "without --context, replace the key's values instead of adding a sibling"
+                            + " (default: the bucket's overwrite)")
+    private @Nullable Boolean overwrite;
 
-@Mixin private final ExpiryOptions expiry = new ExpiryOptions();
+    @Mixin private final ExpiryOptions expiry = new ExpiryOptions();
 
     @Mixin private final StrongOptions strong = new StrongOptions();
 
@@ -88,13 +92,20 @@ private @Nullable Boolean overwrite;
         condition.addTo(headers, space);
         fencingToken.addTo(headers);
         expiry.addTo(headers);
-        if (overwrite != null) { headers.put("Coterie-Overwrite", overwrite.toString()); }
-ApiClient api = client.client();
-ApiClient.ApiResponse response = api.request("PUT", keyParameters.path(api, space), headers, bytes()).requireSuccess();
-expiry.requireApplied(response);
-if (overwrite != null && overwrite && response.header("Coterie-Ignored") != null) { throw new ProblemException("failed: the node is too old for --overwrite, and has stored the value as a sibling"); }
-response.warnIfPartial();
-return 0;
+        if (overwrite != null) {
+            headers.put("Coterie-Overwrite", overwrite.toString());
+        }
+        ApiClient api = client.client();
+        ApiClient.ApiResponse response =
+                api.request("PUT", keyParameters.path(api, space), headers, bytes())
+                        .requireSuccess();
+        expiry.requireApplied(response);
+        if (overwrite != null && overwrite && response.header("Coterie-Ignored") != null) {
+            throw new ProblemException(
+                    "failed: the node is too old for --overwrite, and has stored the value as a sibling");
+        }
+        response.warnIfPartial();
+        return 0;
     }
 
     private byte[] bytes() {

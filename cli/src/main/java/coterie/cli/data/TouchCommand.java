@@ -1,12 +1,11 @@
 package coterie.cli.data;
 
-import coterie.cli.options.HiddenOptions;
-
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.ExpiryOptions;
+import coterie.cli.options.HiddenOptions;
 import coterie.cli.options.KeyParameters;
 import coterie.cli.options.StrongOptions;
 import java.util.Map;
@@ -20,7 +19,8 @@ import picocli.CommandLine.Spec;
         name = "touch",
         description = "Changes the expiry of a key's value.",
         footer = "coterie touch sessions ann --ttl 30m",
-        modelTransformer = HiddenOptions.IfAbsent.class, mixinStandardHelpOptions = true)
+        modelTransformer = HiddenOptions.IfAbsent.class,
+        mixinStandardHelpOptions = true)
 public final class TouchCommand implements Subcommand {
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it

@@ -4,7 +4,9 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Hides options that a command inherits but has no use for. Released scripts may still pass them. */
+/**
+ * Hides options that a command inherits but has no use for. Released scripts may still pass them.
+ */
 public abstract class HiddenOptions implements CommandLine.IModelTransformer {
 
     private final String name;
@@ -21,11 +23,15 @@ public abstract class HiddenOptions implements CommandLine.IModelTransformer {
 
     /** Hides {@code --if-absent}. */
     public static final class IfAbsent extends HiddenOptions {
-        public IfAbsent() { super("--if-absent"); }
+        public IfAbsent() {
+            super("--if-absent");
+        }
     }
 
     /** Hides {@code --context}. */
     public static final class Context extends HiddenOptions {
-        public Context() { super("--context"); }
+        public Context() {
+            super("--context");
+        }
     }
 }

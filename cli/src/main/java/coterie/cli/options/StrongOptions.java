@@ -15,7 +15,15 @@ public final class StrongOptions {
 
     /** These options tune consistency, whereas strong keys are always linearizable. */
     private static final Set<String> ORDINARY_ONLY_OPTIONS =
-            Set.of("--n", "--r", "--w", "--quorum", "--context", "--session", "--replica", "--overwrite");
+            Set.of(
+                    "--n",
+                    "--r",
+                    "--w",
+                    "--quorum",
+                    "--context",
+                    "--session",
+                    "--replica",
+                    "--overwrite");
 
     @Spec(Spec.Target.MIXEE)
     @SuppressWarnings("NullAway.Init") // picocli sets it

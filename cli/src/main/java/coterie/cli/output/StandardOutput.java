@@ -45,8 +45,7 @@ public final class StandardOutput implements AutoCloseable {
     }
 
     // Since JDK 25, System.console() is null without a terminal.
-    @SuppressWarnings(
-            "SystemConsoleNull")
+    @SuppressWarnings("SystemConsoleNull")
     public static boolean isTerminal() {
         var console = System.console();
         return console != null && console.isTerminal();

@@ -1,10 +1,9 @@
 package coterie.cli.transfer;
 
-import coterie.cli.options.HiddenOptions;
-
 import coterie.cli.api.DynamoClient;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
+import coterie.cli.options.HiddenOptions;
 import coterie.cli.options.StrongOptions;
 import coterie.config.FileProblem;
 import java.io.IOException;
@@ -31,7 +30,8 @@ import picocli.CommandLine.Spec;
                     + " interrupted import can be repeated."
         },
         footer = "coterie import people people.csv --key-field id",
-        modelTransformer = HiddenOptions.Context.class, mixinStandardHelpOptions = true)
+        modelTransformer = HiddenOptions.Context.class,
+        mixinStandardHelpOptions = true)
 public final class ImportCommand implements Subcommand {
 
     /** The number of lines between progress messages. */

@@ -52,9 +52,11 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
             boolean isRestore,
             AtomicReference<@Nullable JsonNode> properties) {
 
-public Target {
-// The siblings of a line must not replace each other, whatever the bucket's default.
-writeHeaders = new LinkedHashMap<>(writeHeaders); writeHeaders.put("Coterie-Overwrite", "false"); }
+        public Target {
+            // The siblings of a line must not replace each other, whatever the bucket's default.
+            writeHeaders = new LinkedHashMap<>(writeHeaders);
+            writeHeaders.put("Coterie-Overwrite", "false");
+        }
 
         public Target(
                 ApiClient client,

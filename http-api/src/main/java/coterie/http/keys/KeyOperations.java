@@ -1,7 +1,6 @@
 package coterie.http.keys;
 
 import coterie.http.edge.Expiry;
-import coterie.storage.version.Value;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
@@ -24,6 +23,7 @@ import coterie.ring.Key;
 import coterie.storage.Change;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.Value;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -226,7 +226,10 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
 
     KeyResult result(Key key, KeyWrite action, RequestHeaders options, WriteOutcome outcome) {
         return switch (outcome) {
-            case WriteOutcome.Written _ when action instanceof KeyWrite.UpdateMap(MapUpdate update) -> KeyResult.written(key, null).expiringAt(update.expiresAtMillis().orElse(Value.NEVER));
+            case WriteOutcome.Written _
+                    when action instanceof KeyWrite.UpdateMap(MapUpdate update) ->
+                    KeyResult.written(key, null)
+                            .expiringAt(update.expiresAtMillis().orElse(Value.NEVER));
             case WriteOutcome.Written written -> {
                 meter.recordSiblings(key, written.siblingCount());
                 yield new KeyResult(
@@ -249,7 +252,8 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                                                     + key
                                                     + (read.siblings().hasMapEntries()
                                                             ? "' is a map: send the expiry with an update (POST)"
-                                                            : "' has siblings: read, merge, and write with the" + " context and the expiry")));
+                                                            : "' has siblings: read, merge, and write with the"
+                                                                    + " context and the expiry")));
             case WriteOutcome.Rejected rejected ->
                     KeyResult.failed(key, FailureMapper.problem(key, rejected.reason(), action));
             case Failure failure -> {

@@ -4,7 +4,6 @@ import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.Expiry;
 import coterie.http.edge.HttpExchange;
-import coterie.http.edge.Json;
 import coterie.http.edge.KeyPath;
 import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;

@@ -110,7 +110,8 @@ class ExpiryRoutesTest {
     @Test
     void aTouchMergesEqualSiblingsAndRejectsDifferentOnes() {
         upgradeCluster();
-        api.put("/v1/kv/b/k", "v"); api.put("/v1/kv/b/k", "v", TTL);
+        api.put("/v1/kv/b/k", "v");
+        api.put("/v1/kv/b/k", "v", TTL);
         assertThat(api.request("GET", "/v1/kv/b/k").json().findValuesAsText("expiresAt"))
                 .containsExactly(IN_A_MINUTE);
         assertThat(api.request("PATCH", "/v1/kv/b/k", TTL).requiredHeader(EXPIRES))
@@ -184,7 +185,12 @@ class ExpiryRoutesTest {
         assertThat(results.findValuesAsText("expiresAt")).containsExactly(IN_A_MINUTE, IN_A_MINUTE);
     }
 
-@Test void mapsDoNotExpireUntilTheUpgradeIsFinal() { upgradeCluster(); String update = "{\"enable\":[\"a\"]}";
-assertProblem(api.send("POST", "/v1/kv/b/k", update, TTL), 503, "expiry of a map");
-api.put("/v1/buckets/b", "{\"ttl\":\"1h\"}"); assertProblem(api.send("POST", "/v1/kv/b/k", update), 409, "upgrade", "force"); }
+    @Test
+    void mapsDoNotExpireUntilTheUpgradeIsFinal() {
+        upgradeCluster();
+        String update = "{\"enable\":[\"a\"]}";
+        assertProblem(api.send("POST", "/v1/kv/b/k", update, TTL), 503, "expiry of a map");
+        api.put("/v1/buckets/b", "{\"ttl\":\"1h\"}");
+        assertProblem(api.send("POST", "/v1/kv/b/k", update), 409, "upgrade", "force");
+    }
 }

@@ -75,7 +75,8 @@ final class MapWritePreparation {
                 request.context(),
                 shard.environment().wallMillis(),
                 quorum.maxReplicaCount(),
-                shard.clusterClock().millis(), shard.clusterClock().upperBoundMillis(),
+                shard.clusterClock().millis(),
+                shard.clusterClock().upperBoundMillis(),
                 shard.rings().metadata().supports(ClusterVersion.V0_4)
                         ? MapUpdate.MAX_ENTRIES
                         : MapWrite.NO_BLOCKS);

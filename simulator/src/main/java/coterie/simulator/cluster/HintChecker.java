@@ -26,7 +26,6 @@ import coterie.storage.StorageEngine;
 import coterie.storage.StoreHint;
 import coterie.storage.StoreWriteAsHint;
 import coterie.storage.StoredRecord;
-import coterie.storage.Merge;
 import coterie.storage.Update;
 import coterie.storage.version.CausalContext;
 import java.util.ArrayList;

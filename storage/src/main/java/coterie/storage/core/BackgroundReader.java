@@ -126,8 +126,8 @@ final class BackgroundReader {
                 && (changes == null || changeScan.filter().forRegisters())) {
             return (P) changes;
         }
-        // Scans of records see the same data as point reads. Scans of other tables see only synced
-        // data.
+        // Scans of records see the same data as point reads.
+        // Scans of other tables see only synced data.
         OverlayStack overlays =
                 scan instanceof Scan ? buffers.visibleOverlays() : buffers.syncedOverlays();
 

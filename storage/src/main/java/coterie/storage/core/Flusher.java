@@ -75,8 +75,8 @@ public final class Flusher {
             EngineRuntime runtime,
             long flushedCommit,
             long memtableBytes) {
-        // Limit a chunk's pages to the memtable's size, so that small memtables are also flushed in
-        // chunks.
+        // Limit a chunk's pages to the memtable's size,
+        // so that small memtables are also flushed in chunks.
         this.chunkRows = Math.clamp(memtableBytes / PAGE_BYTES, 1, PACED_CHUNK_ROWS);
         this.flushedCommit = flushedCommit;
         this.tables = tables;

@@ -75,8 +75,8 @@ final class Memtable implements Overlay {
     /** Adds the rows of a commit log entry, replacing older rows with the same keys. */
     void applyLogEntry(ByteBuffer entry, WriteBatch group) {
         isEmpty = false;
-        // Count at most the entry's size, because a delta in the log is smaller than the record in
-        // memory.
+        // Count at most the entry's size,
+        // because a delta in the log is smaller than the record in memory.
         long maxOverwrittenBytes = overwrittenBytes + entry.remaining();
         try {
             LogEntry.DeltaVisitor fromGroup = (key, _) -> putRecord(key, recordIn(group, key));

@@ -183,8 +183,8 @@ final class RowChecksums {
                 store.commit(changes);
                 return;
             }
-            // Blocks are computed only once, because a compaction repeats the changes after the
-            // commit.
+            // Blocks are computed only once,
+            // because a compaction repeats the changes after the commit.
             List<ChecksumUpdate> updates = new ArrayList<>();
             store.commit(transaction -> {
                 if (updates.isEmpty()) {

@@ -131,8 +131,8 @@ final class Compaction implements LmdbTables.Observer {
                 throw new IOException(e.getMessage(), e);
             }
         }
-        // Closes the old file outside the lock, because freeing its blocks is slow and would delay
-        // commits.
+        // Closes the old file outside the lock,
+        // because freeing its blocks is slow and would delay commits.
         copy.close();
         return true;
     }

@@ -64,8 +64,8 @@ public final class Compactor {
                             compaction.copiedBytes(),
                             initialStatus.reclaimedBytes(),
                             null);
-            // Pauses for as long as the step took, which leaves half of the time to the shard's
-            // commits.
+            // Pauses for as long as the step took,
+            // which leaves half of the time to the shard's commits.
             LockSupport.parkNanos(Math.max(MIN_PAUSE_NANOS, System.nanoTime() - stepStartNanos));
             stepStartNanos = System.nanoTime();
         }

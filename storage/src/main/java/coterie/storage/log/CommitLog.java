@@ -118,8 +118,7 @@ public final class CommitLog implements AutoCloseable {
             }
         } catch (IOException _) {
             // A full disk must not prevent a start or a delete. An older mark is still true, and
-            // the
-            // next entry tries again.
+            // the next entry tries again.
         }
     }
 

@@ -244,8 +244,8 @@ public final class SimulatedDisk {
     }
 
     private boolean isReadFromTable(ShardTable table, byte[] key) {
-        // Between the transactions of a flush, the log still holds rows that are already in the
-        // tables.
+        // Between the transactions of a flush,
+        // the log still holds rows that are already in the tables.
         return !table(ShardTable.SHARD).containsKey(Tables.PARTIAL_FLUSH_KEY)
                 && Arrays.equals(expectedRows(table).get(key), table(table).get(key))
                 && !rowsWithRepeatedValue.contains(new RowId(table, ByteBuffer.wrap(key)));

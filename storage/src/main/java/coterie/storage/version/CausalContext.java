@@ -173,8 +173,8 @@ public final class CausalContext {
         if (isEmpty() || other.isEmpty()) {
             return this;
         }
-        // Only a vector entry can cover a vector entry, because a single dot does not cover earlier
-        // dots.
+        // Only a vector entry can cover a vector entry,
+        // because a single dot does not cover earlier dots.
         List<Dot> entries = vector.stream().filter(entry -> !covers(other.vector, entry)).toList();
         return of(entries, singleDots.stream().filter(dot -> !other.covers(dot)).toList());
     }

@@ -11,9 +11,8 @@ import java.util.Arrays;
  *     not be modified
  * @param expiresAtMillis when the value expires, or {@link #NEVER}
  */
-@SuppressWarnings(
-        "ArrayRecordComponent") // equals compares the contents, and copying on each read is too
-// costly
+// equals compares the contents, and copying on each read is too costly.
+@SuppressWarnings("ArrayRecordComponent")
 public record Content(String contentType, byte[] stored, boolean isCompressed, long expiresAtMillis)
         implements Value {
     /**

@@ -147,8 +147,8 @@ class CommitLogReplayTest {
     void replayStoresEachRowOnceInBoundedTransactions() throws IOException {
         assertThat(recover(MEMTABLE_BYTES, Integer.MAX_VALUE).mayHaveLostData()).isFalse();
 
-        // Each record and its listing row count as one page each. A further commit stores the
-        // state.
+        // Each record and its listing row count as one page each.
+        // A further commit stores the state.
         long chunks = Math.ceilDiv(2L * KEYS * Flusher.PAGE_BYTES, CommitLogReplay.MAX_BATCH_BYTES);
         assertThat((long) commits).isBetween(chunks + 1, chunks + 2);
         shard.disk().checkRecovered();

@@ -145,9 +145,8 @@ final class ChildProcess implements AutoCloseable {
 
     /** Kills the child as {@code kill -9} does, and waits for its remaining output. */
     void kill() throws InterruptedException {
-        process.toHandle()
-                .destroyForcibly(); // Process.destroyForcibly would close the pipe before it is
-        // read
+        // Process.destroyForcibly would close the pipe before it is read.
+        process.toHandle().destroyForcibly();
         process.waitFor();
         reader.join();
     }

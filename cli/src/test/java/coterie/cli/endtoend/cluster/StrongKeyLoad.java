@@ -79,8 +79,7 @@ final class StrongKeyLoad implements AutoCloseable {
             }
             if (outcome instanceof Failure) {
                 // Otherwise a dead node's clients would flood the history.
-                retryPermits
-                        .acquireUninterruptibly();
+                retryPermits.acquireUninterruptibly();
             } else {
                 completed.incrementAndGet();
             }

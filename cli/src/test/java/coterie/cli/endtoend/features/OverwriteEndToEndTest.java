@@ -1,23 +1,24 @@
 package coterie.cli.endtoend.features;
 
-import coterie.cli.api.ApiClient;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeAll;
-import coterie.client.Bucket;
-import coterie.client.Codec;
-import coterie.cli.testkit.EmbeddedCluster;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.List;
-import java.util.Map;
-import java.nio.file.Path;
-import coterie.config.SettingSources;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.testkit.EmbeddedCluster;
+import coterie.client.Bucket;
+import coterie.client.Codec;
+import coterie.config.SettingSources;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Overwrites, and the signs of piling siblings, through HTTP, the commands and the Java client. */
 @Tag("ci")
@@ -32,7 +33,8 @@ class OverwriteEndToEndTest {
         cluster.awaitSafe();
     }
 
-    private static ApiClient.ApiResponse put(int node, String path, String body, Map<String, String> headers) {
+    private static ApiClient.ApiResponse put(
+            int node, String path, String body, Map<String, String> headers) {
         return cluster.api(node).request("PUT", path, headers, body.getBytes(UTF_8));
     }
 
@@ -43,11 +45,19 @@ class OverwriteEndToEndTest {
     @Test
     void siblingsAreCountedUntilTheLimitNamesTheWayOut() {
         for (int count = 1; count <= 100; count++) {
-            assertThat(put(1 + count % 3, "/v1/kv/pile/k", "v", Map.of("Coterie-W", "all")).header("Coterie-Siblings")).isEqualTo(Integer.toString(count));
+            assertThat(
+                            put(1 + count % 3, "/v1/kv/pile/k", "v", Map.of("Coterie-W", "all"))
+                                    .header("Coterie-Siblings"))
+                    .isEqualTo(Integer.toString(count));
         }
-        assertThat(put(1, "/v1/kv/pile/k", "v", Map.of()).body()).asString(UTF_8).contains("too-many-siblings", "Coterie-Overwrite");
-        assertThat(cluster.api(1).get("/metrics").body()).asString(UTF_8).contains("coterie_http_many_siblings_total 30");
-        assertThat(put(1, "/v1/kv/pile/k", "v", Map.of("Coterie-Overwrite", "yes")).status()).isEqualTo(400);
+        assertThat(put(1, "/v1/kv/pile/k", "v", Map.of()).body())
+                .asString(UTF_8)
+                .contains("too-many-siblings", "Coterie-Overwrite");
+        assertThat(cluster.api(1).get("/metrics").body())
+                .asString(UTF_8)
+                .contains("coterie_http_many_siblings_total 30");
+        assertThat(put(1, "/v1/kv/pile/k", "v", Map.of("Coterie-Overwrite", "yes")).status())
+                .isEqualTo(400);
 
         cluster.run(1, "put", "pile", "k", "new", "--overwrite");
 
@@ -63,7 +73,10 @@ class OverwriteEndToEndTest {
         notes.delete("b").join();
         cluster.client().batch().overwrite(notes, "c", "3").delete(notes, "d").sendOrFail().join();
 
-        assertThat(Stream.of("a", "b", "c", "d").map(key -> notes.get(key).join().value().orElse("-"))).containsExactly("1", "-", "3", "-");
+        assertThat(
+                        Stream.of("a", "b", "c", "d")
+                                .map(key -> notes.get(key).join().value().orElse("-")))
+                .containsExactly("1", "-", "3", "-");
     }
 
     @Test
@@ -79,7 +92,10 @@ class OverwriteEndToEndTest {
         cluster.run(1, "put", "latest", "k", "d", "--no-overwrite");
         assertThat(latest.get("k").join().value().orElseThrow()).hasSize(4);
 
-        Path export = Files.writeString(directory.resolve("export.ndjson"), cluster.run(1, "export", "latest").out());
+        Path export =
+                Files.writeString(
+                        directory.resolve("export.ndjson"),
+                        cluster.run(1, "export", "latest").out());
         put(1, "/v1/buckets/copy", "{\"overwrite\":true}", Map.of()).requireSuccess();
         cluster.run(1, "import", "copy", export);
         assertThat(bucket("copy").get("k").join().value().orElseThrow()).hasSize(4);
