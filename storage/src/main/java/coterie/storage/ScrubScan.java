@@ -16,6 +16,11 @@ import org.jspecify.annotations.Nullable;
 public record ScrubScan(Action action, ShardTable table, byte[] from, byte @Nullable [] end)
         implements TableScan<ScrubScan.Result> {
 
+    /** A step ends at this many rows, or at {@link #STEP_BYTES}. */
+    public static final int STEP_ROWS = 512;
+
+    public static final long STEP_BYTES = 256L << 10;
+
     /** What a step does. */
     public enum Action {
         /** Checks only the structure of the file. */

@@ -18,9 +18,6 @@ import org.jspecify.annotations.Nullable;
 /** Runs the steps of a scrub on the background thread, except for the {@link TreeAudit}. */
 final class RowScrubber {
 
-    static final int STEP_ROWS = 512;
-    static final long STEP_BYTES = 256L << 10;
-
     /** A shard of up to this many steps is checked at its start, and gets its checksums at once. */
     static final int SMALL_SHARD_STEPS = 48;
 
@@ -83,8 +80,14 @@ final class RowScrubber {
     ScrubScan.@Nullable Result run(ScrubScan scan) {
         return switch (scan.action()) {
             case CHECK_PAGES -> {
-                byte[] next = tables.checkPages(scan.table(), scan.from(), STEP_ROWS, STEP_BYTES);
-                yield new ScrubScan.Result(0, next == null ? 0 : STEP_BYTES / 4, List.of(), next);
+                byte[] next =
+                        tables.checkPages(
+                                scan.table(),
+                                scan.from(),
+                                ScrubScan.STEP_ROWS,
+                                ScrubScan.STEP_BYTES);
+                yield new ScrubScan.Result(
+                        0, next == null ? 0 : ScrubScan.STEP_BYTES / 4, List.of(), next);
             }
             case CHECK_ROWS -> checkRows(scan.table(), scan.from());
             case ADD_CHECKSUMS -> addChecksums(scan.table());
@@ -110,13 +113,13 @@ final class RowScrubber {
     }
 
     private ScrubScan.Result checkRows(ShardTable table, byte[] from) {
-        var _ = tables.checkPages(table, from, STEP_ROWS, STEP_BYTES);
+        var _ = tables.checkPages(table, from, ScrubScan.STEP_ROWS, ScrubScan.STEP_BYTES);
         var _ =
                 tables.checkPages(
                         ShardTable.CHECKSUMS,
                         ChecksumBlock.rowKey(table, from),
-                        STEP_ROWS / ChecksumBlock.MIN_ENTRIES + 1,
-                        STEP_BYTES);
+                        ScrubScan.STEP_ROWS / ChecksumBlock.MIN_ENTRIES + 1,
+                        ScrubScan.STEP_BYTES);
         List<byte[]> keys = new ArrayList<>();
         List<Key> corruptKeys = new ArrayList<>();
         long bytes = 0;
@@ -125,7 +128,9 @@ final class RowScrubber {
         try (ReadView view = tables.scanView().open();
                 SortedTables.Cursor rows = view.cursor(table)) {
             boolean hasRow = rows.seek(from);
-            for (; hasRow && keys.size() < STEP_ROWS && bytes < STEP_BYTES; hasRow = rows.next()) {
+            for (;
+                    hasRow && keys.size() < ScrubScan.STEP_ROWS && bytes < ScrubScan.STEP_BYTES;
+                    hasRow = rows.next()) {
                 byte[] key = RowKeys.copyOf(rows.key());
                 ByteBuffer value = rows.value();
                 keys.add(key);

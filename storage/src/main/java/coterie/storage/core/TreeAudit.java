@@ -84,7 +84,7 @@ final class TreeAudit {
                                 from)) {
             while (cursor.next()
                     && (end == null || Arrays.compareUnsigned(cursor.key(), end) < 0)) {
-                if (rows == RowScrubber.STEP_ROWS || bytes >= RowScrubber.STEP_BYTES) {
+                if (rows == ScrubScan.STEP_ROWS || bytes >= ScrubScan.STEP_BYTES) {
                     position = cursor.key();
                     break;
                 }
