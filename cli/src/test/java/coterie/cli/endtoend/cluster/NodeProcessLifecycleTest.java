@@ -231,9 +231,10 @@ class NodeProcessLifecycleTest {
         Files.write(data.resolve("shard-0/data.mdb"), new byte[8192]);
         try (NodeUnderTest node = serveIn(data)) {
             assertThat(node.exitStatus()).isEqualTo(1);
-            assertThat(node.stderr())
-                    .startsWith("coterie: data directory " + data.resolve("shard-0"))
-                    .hasLineCount(1);
+            assertThat(node.stderr()).doesNotContain("Exception");
+            assertThat(node.stderr().lines().toList().getLast())
+                    .startsWith("coterie: " + data.resolve("shard-0/data.mdb") + " is corrupt: ")
+                    .contains("Restore a backup.");
         }
     }
 
