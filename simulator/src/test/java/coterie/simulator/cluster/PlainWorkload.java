@@ -373,8 +373,10 @@ final class PlainWorkload {
                         outcome -> {
                             if (!(outcome instanceof ReadOutcome.Read read)) {
                                 listener.accept(outcome);
-                            } else if (decide.apply(read.siblings().values())
-                                    instanceof KeyWrite action) {
+                                return;
+                            }
+                            KeyWrite action = decide.apply(read.siblings().values());
+                            if (action != null) {
                                 node.ordinaryKeys()
                                         .put(
                                                 request(key, action)
@@ -440,7 +442,7 @@ final class PlainWorkload {
                         .filter(line -> line.contains(" node ") || line.contains(key + " "))
                         .toList();
         violations.add(
-                "seed %d at %d ms: %s on %s %s, and should hold %s%n  %s%n"
+                "seed %s at %s ms: %s on %s %s, and should hold %s%n  %s%n"
                         .formatted(
                                 cluster.scenario().seed(),
                                 cluster.scheduler().now() / Scenario.MILLIS,
