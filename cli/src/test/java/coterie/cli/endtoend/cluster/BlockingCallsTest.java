@@ -54,7 +54,7 @@ class BlockingCallsTest {
                     new EmbeddedCluster(directory, 1, new SettingSources()).awaitClusterId()) {
                 cluster.run(0, "put", "b", "k", "v").assertSuccess();
                 assertThat(Files.readString(directory.resolve("n1/coterie.folder")))
-                        .containsPattern("format [345]");
+                        .containsPattern("format [3-6]");
             }
             recording.dump(events);
         }
