@@ -87,7 +87,7 @@ class LockCommandTest {
     void commandDoesNotRunWhenLockIsHeld() {
         request("POST", PATH, "{\"owner\":\"somebody\"}");
         CliResult result = runShellUnderLock("--wait 10ms", "touch \"$0\"");
-        String message = "locked: lock 'backup' is held by 'somebody'\n";
+        String message = "locked: lock 'backup' is held by 'somebody'; the wait of 10ms ran out\n";
         assertThat(result).isEqualTo(new CliResult(1, "", message));
         assertThat(file()).doesNotExist();
     }
