@@ -73,15 +73,16 @@ public final class ScrubCommand implements Subcommand {
                             "%s has set corrupt files aside in %s, and was refilled"
                                     .formatted(id, String.join(", ", setAside)));
                 } else if (result != null && result.passes() > scrubStatus(before).passes()) {
+                    if (!result.hasAllChecksums()) {
+                        throw new ProblemException(
+                                "failed: "
+                                        + id
+                                        + " is only partly checked: rows from before an upgrade"
+                                        + " or a restore have no checksums yet; scrub again later");
+                    }
                     console.line(
                             "%s is whole: %s rows checked, %s repaired"
                                     .formatted(id, result.rows(), result.corrupt()));
-                    if (!result.hasAllChecksums()) {
-                        System.err.println(
-                                "warning: rows that "
-                                        + id
-                                        + " stored before its upgrade are only partly checked");
-                    }
                     return;
                 }
             }
