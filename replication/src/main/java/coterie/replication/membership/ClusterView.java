@@ -1,5 +1,7 @@
 package coterie.replication.membership;
 
+import coterie.replication.api.Health;
+
 import coterie.replication.api.Quorum;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.transport.message.TransferStatus;
@@ -50,6 +52,11 @@ public interface ClusterView {
 
     /** Whether this node considers the member reachable. A node can always reach itself. */
     boolean isReachable(NodeId member);
+
+    /** The health of this node, or the last that a connected member has reported. */
+    default Health healthOf(NodeId member) {
+        return Health.HEALTHY;
+    }
 
     /** The highest ring epoch that any member has reported, and at least this node's own. */
     Epoch highestKnownEpoch();

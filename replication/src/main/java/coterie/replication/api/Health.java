@@ -1,0 +1,28 @@
+package coterie.replication.api;
+
+/**
+ * Whether a node can do its share of the work, as it tells its peers. A node that is not healthy is
+ * asked last and is not waited for, but its replies still count.
+ */
+public enum Health {
+    HEALTHY,
+
+    /** It cannot coordinate every kind of request yet. */
+    STARTING,
+
+    /** It finishes the requests that it has accepted, and then shuts down. */
+    STOPPING,
+
+    /** Its disk takes much longer than those of its peers. */
+    DISK_SLOW,
+
+    /** A disk operation has not returned for a long time. */
+    DISK_HUNG,
+
+    /** An I/O error has stopped a shard. */
+    DISK_FAILED;
+
+    public boolean isDiskFault() {
+        return this == DISK_SLOW || this == DISK_HUNG || this == DISK_FAILED;
+    }
+}
