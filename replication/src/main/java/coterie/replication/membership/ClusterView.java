@@ -1,7 +1,6 @@
 package coterie.replication.membership;
 
 import coterie.replication.api.Health;
-
 import coterie.replication.api.Quorum;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.transport.message.TransferStatus;
