@@ -171,6 +171,12 @@ public interface StorageEngine {
     /** Whether a disk failure or corruption has stopped the shard. Thread-safe. */
     boolean isStopped();
 
+    /**
+     * Tests the disk, independently of the writer and its load. The listener is not called while
+     * the disk hangs, so the caller must wait for one result before it asks for the next.
+     */
+    void probeDisk(Consumer<DiskProbe> listener);
+
     /** Returns the corruption that has stopped the shard, or null. Thread-safe. */
     @Nullable ShardCorruption corruption();
 

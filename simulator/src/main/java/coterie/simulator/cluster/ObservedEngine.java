@@ -8,6 +8,7 @@ import coterie.storage.ChangeIndexStep;
 import coterie.storage.ChangeListener;
 import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
+import coterie.storage.DiskProbe;
 import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
@@ -358,6 +359,11 @@ final class ObservedEngine implements StorageEngine {
     @Override
     public boolean isStopped() {
         return engine.isStopped();
+    }
+
+    @Override
+    public void probeDisk(Consumer<DiskProbe> listener) {
+        engine.probeDisk(listener);
     }
 
     @Override

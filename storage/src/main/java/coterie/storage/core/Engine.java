@@ -7,6 +7,7 @@ import coterie.storage.ChangeIndexStep;
 import coterie.storage.ChangeListener;
 import coterie.storage.CommitStep;
 import coterie.storage.DiscardCorruptHint;
+import coterie.storage.DiskProbe;
 import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
@@ -529,6 +530,11 @@ public final class Engine implements StorageEngine {
     @Override
     public boolean isStopped() {
         return writer.hasFailed();
+    }
+
+    @Override
+    public void probeDisk(Consumer<DiskProbe> listener) {
+        runtime.probeDisk(listener);
     }
 
     @Override

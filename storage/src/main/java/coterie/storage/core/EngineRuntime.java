@@ -1,6 +1,7 @@
 package coterie.storage.core;
 
 import coterie.ring.Key;
+import coterie.storage.DiskProbe;
 import coterie.storage.Mailbox;
 import coterie.storage.ShardTable;
 import java.io.IOException;
@@ -60,6 +61,9 @@ public interface EngineRuntime extends Mailbox {
      * time.
      */
     Commit startCommit(DiskTask work);
+
+    /** Syncs a small write in the background, and passes the result to the mailbox. */
+    void probeDisk(Consumer<DiskProbe> listener);
 
     /** A task that may fail with a disk error. */
     @FunctionalInterface

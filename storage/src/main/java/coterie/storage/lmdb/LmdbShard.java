@@ -70,7 +70,7 @@ record LmdbShard(
                         mailbox,
                         PageFaults::hasFaultedSinceLastCheck);
         ShardThreads threads =
-                new ShardThreads(name, mailbox, writerPermits, wallMillis, random, prefetcher);
+                new ShardThreads(directory, mailbox, writerPermits, wallMillis, random, prefetcher);
         try {
             DiskSpace diskSpace = new DirectorySpace(directory, settings.reserveBytes());
             tables.setValidatesWrites(failedStarts > 0);

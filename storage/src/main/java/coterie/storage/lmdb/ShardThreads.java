@@ -1,11 +1,13 @@
 package coterie.storage.lmdb;
 
 import coterie.ring.Key;
+import coterie.storage.DiskProbe;
 import coterie.storage.Mailbox;
 import coterie.storage.core.Engine;
 import coterie.storage.core.EngineRuntime;
 import coterie.storage.core.Writer;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -27,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The threads of one shard: the writer, a thread for LMDB commits, a thread for scans and listings,
- * and the prefetch threads.
+ * one that probes the disk, and the prefetch threads.
  */
 final class ShardThreads implements EngineRuntime {
 
@@ -42,6 +44,8 @@ final class ShardThreads implements EngineRuntime {
     private final System.Logger log;
     private final Prefetcher prefetcher;
     private final ExecutorService commitExecutor;
+    private final ExecutorService probeExecutor;
+    private final ProbeFile probeFile;
     private final ThreadPoolExecutor scanExecutor;
     private final Queue<Runnable> urgentReads = new LinkedBlockingQueue<>();
     private final Semaphore wakeSignal = new Semaphore(0);
@@ -58,19 +62,21 @@ final class ShardThreads implements EngineRuntime {
      *     for a permit, more updates accumulate and share its next sync
      */
     ShardThreads(
-            String name,
+            Path directory,
             Mailbox mailbox,
             Semaphore writerPermits,
             LongSupplier wallMillis,
             RandomGenerator random,
             Prefetcher prefetcher) {
-        this.name = name;
+        this.name = directory.getFileName().toString();
+        this.probeFile = new ProbeFile(directory);
         this.mailbox = mailbox;
         this.writerPermits = writerPermits;
         this.wallMillis = wallMillis;
         this.random = random;
         this.prefetcher = prefetcher;
         this.log = new ShardLogger(name, System.getLogger(Engine.class.getName()));
+        probeExecutor = Executors.newSingleThreadExecutor(threadFactory("-probe"));
         commitExecutor = Executors.newSingleThreadExecutor(threadFactory("-drain"));
         commitExecutor.execute(Niceness::lowerThreadPriority);
         scanExecutor =
@@ -138,6 +144,8 @@ final class ShardThreads implements EngineRuntime {
             prefetcher.close();
             scanExecutor.close();
             commitExecutor.close();
+            probeExecutor.close();
+            probeFile.close();
             releaseResources.run();
             terminated.complete(null);
         } catch (RuntimeException | Error e) {
@@ -237,6 +245,19 @@ final class ShardThreads implements EngineRuntime {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(e);
+        }
+    }
+
+    @Override
+    public void probeDisk(Consumer<DiskProbe> listener) {
+        try {
+            probeExecutor.execute(() -> {
+                DiskProbe probe = probeFile.probe();
+                mailbox.post(() -> listener.accept(probe));
+            });
+        } catch (RejectedExecutionException _) {
+            // The shard is closed, which says nothing about its disk.
+            mailbox.post(() -> listener.accept(new DiskProbe(0, false)));
         }
     }
 

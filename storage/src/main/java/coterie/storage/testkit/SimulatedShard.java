@@ -1,6 +1,7 @@
 package coterie.storage.testkit;
 
 import coterie.ring.Partitioner;
+import coterie.storage.DiskProbe;
 import coterie.storage.Mailbox;
 import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.Engine;
@@ -275,6 +276,17 @@ public final class SimulatedShard implements EngineRuntime {
         pendingCommit = commit;
         schedule(environment.syncNanos().getAsLong(), commit::run);
         return commit;
+    }
+
+    @Override
+    public void probeDisk(Consumer<DiskProbe> listener) {
+        long startNanos = nanos();
+        schedule(
+                environment.syncNanos().getAsLong(),
+                () -> {
+                    DiskProbe probe = new DiskProbe(nanos() - startNanos, false);
+                    post(() -> listener.accept(probe));
+                });
     }
 
     @Override

@@ -2,6 +2,7 @@ package coterie.storage.lmdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.BlockingQueue;
@@ -17,7 +18,7 @@ class ShardThreadsTest {
     void anUrgentReadOvertakesWaitingScansUnlessTheQueueIsFull() throws InterruptedException {
         ShardThreads threads =
                 new ShardThreads(
-                        "test",
+                        Path.of("shard"),
                         Runnable::run,
                         new Semaphore(1),
                         () -> 0,
