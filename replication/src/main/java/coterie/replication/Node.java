@@ -1,6 +1,7 @@
 package coterie.replication;
 
 import coterie.replication.api.ChangeFeeds;
+import coterie.replication.api.Health;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.ReportService;
 import coterie.replication.api.StrongKeys;
@@ -51,8 +52,8 @@ import org.jspecify.annotations.Nullable;
  * changes and rollback detection) run on the first shard. Methods may be called from any thread,
  * unless they say otherwise.
  *
- * <p>A node needs no clean-up after its process dies, so it has no stop method. To stop it, discard
- * it together with its environments.
+ * <p>A node needs no clean-up after its process dies, so {@link #beginStop} is only a courtesy to
+ * its peers. To stop it, discard it together with its environments.
  */
 public final class Node implements NodePort, ClusterView, ClusterChanges {
 
@@ -67,6 +68,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     private final ClusterClock clock;
     private final LocalDiskId diskId;
     private final Reachability reachability;
+    private final HealthMonitor healthMonitor;
     private final @Nullable MetadataLog metadataLog;
     private final @Nullable RingController ringController;
     private final @Nullable RollbackGuard rollbackGuard;
@@ -137,6 +139,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         }
         this.diskId = new LocalDiskId(shardList);
         this.reachability = new Reachability(this, firstShard);
+        this.healthMonitor = new HealthMonitor(this, shards);
         Environment environment = firstShard.context().environment();
         ShardGroup shardGroup = new ShardGroup(this, shardList, diskId, metadataLog);
         this.ringController =
@@ -155,7 +158,12 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         this.feeds = new FeedRouter(shards, ordinaryKeys, strongKeys);
         this.peerListener =
                 new PeerMessageRouter(
-                        shards, reachability, metadataLog, ringController, rollbackGuard);
+                        shards,
+                        reachability,
+                        healthMonitor,
+                        metadataLog,
+                        ringController,
+                        rollbackGuard);
     }
 
     public KeyValueStore ordinaryKeys() {
@@ -208,6 +216,16 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         shards.postToComponent(metadataLog, MetadataLog::start);
         shards.postToComponent(ringController, RingController::start);
         shards.postToComponent(rollbackGuard, RollbackGuard::start);
+        firstShard.post(healthMonitor::start);
+    }
+
+    /**
+     * Tells the other members that this node is about to stop.
+     *
+     * @param onDrained runs once no request relies on this node any longer
+     */
+    public void beginStop(Runnable onDrained) {
+        firstShard.post(() -> healthMonitor.beginStop(onDrained));
     }
 
     @Override
@@ -394,6 +412,23 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     @Override
     public boolean isReachable(NodeId member) {
         return reachability.isReachable(member);
+    }
+
+    @Override
+    public Health healthOf(NodeId member) {
+        return healthMonitor.healthOf(member);
+    }
+
+    @Override
+    public Health routingHealthOf(NodeId member) {
+        return healthMonitor.routingHealthOf(member);
+    }
+
+    /** Called on the first shard. A member that disconnects counts as healthy again. */
+    void onHealthChanged(NodeId member, Health health) {
+        if (health == Health.HEALTHY && !member.equals(self) && isReachable(member)) {
+            shards.postToAll(shard -> shard.onMemberReachable(member));
+        }
     }
 
     @Override

@@ -6,6 +6,7 @@ import coterie.replication.shard.PeerListener;
 import coterie.replication.strong.rollback.RollbackGuard;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Gossip;
+import coterie.replication.transport.message.HealthMessage;
 import coterie.replication.transport.message.LeaseGrant;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.NodeMessage.ClockMessage;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 record PeerMessageRouter(
         Shards shards,
         Reachability reachability,
+        HealthMonitor health,
         @Nullable MetadataLog metadataLog,
         @Nullable RingController ringController,
         @Nullable RollbackGuard rollbackGuard)
@@ -38,6 +40,7 @@ record PeerMessageRouter(
                 shard.post(() -> shard.receive(from, request));
             }
             case Gossip gossip -> shards.first().post(() -> reachability.onMessage(from, gossip));
+            case HealthMessage report -> shards.first().post(() -> health.onMessage(from, report));
             case ConsensusMessage consensus -> {
                 if (rollbackGuard == null
                         || rollbackGuard.isCheckComplete()
@@ -79,6 +82,7 @@ record PeerMessageRouter(
     public void onConnected(NodeId peer) {
         shards.postToAll(shard -> shard.onConnected(peer));
         shards.first().post(() -> reachability.onConnected(peer));
+        shards.first().post(() -> health.onConnected(peer));
         shards.postToComponent(rollbackGuard, component -> component.onConnected(peer));
         shards.postToComponent(metadataLog, component -> component.onConnected(peer));
     }
@@ -87,6 +91,7 @@ record PeerMessageRouter(
     public void onDisconnected(NodeId peer) {
         shards.postToAll(shard -> shard.onDisconnected(peer));
         shards.first().post(() -> reachability.onDisconnected(peer));
+        shards.first().post(() -> health.onDisconnected(peer));
         shards.postToComponent(rollbackGuard, component -> component.onDisconnected(peer));
     }
 

@@ -132,7 +132,8 @@ class EpochFilterTest {
                 new QuorumSpec(3, ReplicaCount.Symbolic.ONE, Quorum.Kind.SLOPPY),
                 TIMEOUT_MILLIS,
                 false,
-                false);
+                false,
+                0);
     }
 
     @Test

@@ -2,6 +2,7 @@ package coterie.server;
 
 import coterie.http.edge.ReadinessGate;
 import coterie.replication.Node;
+import coterie.replication.api.Health;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.transport.PeerStatus;
 import coterie.replication.transport.PeerTransport;
@@ -117,7 +118,9 @@ final class Readiness {
         return new StartupProgress(
                 peers.stream().map(peer -> connectionState(peer, runningMembers)).toList(),
                 node.mayServeStrict(now),
-                node.hasLease(now) && areSupportedFeaturesEnabled(),
+                node.hasLease(now)
+                        && node.healthOf(node.self()) != Health.STARTING
+                        && areSupportedFeaturesEnabled(),
                 node.isVerified());
     }
 

@@ -38,6 +38,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -391,8 +393,8 @@ public final class Server {
     }
 
     /**
-     * Shuts down gracefully: rejects new requests, finishes those in flight, and makes all data
-     * durable.
+     * Shuts down gracefully: tells the peers, rejects new requests, finishes those in flight, and
+     * makes all data durable.
      *
      * @return whether the storage was closed cleanly
      */
@@ -403,7 +405,10 @@ public final class Server {
     /** Like {@link #stop()}, but the given shards are empty at the next start. */
     boolean stop(List<Integer> shardsToSetAside) throws InterruptedException {
         gate.drain();
+        CountDownLatch drained = new CountDownLatch(1);
+        node.beginStop(drained::countDown);
         http.drain();
+        boolean _ = drained.await(HttpListener.RESPONSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         LifecycleSteps.awaitQuietly(http.shutdown(Duration.ofMillis(500)));
         LifecycleSteps.awaitQuietly(transport.close());
         metadataService.abandon();

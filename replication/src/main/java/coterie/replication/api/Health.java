@@ -19,10 +19,15 @@ public enum Health {
     /** A disk operation has not returned for a long time. */
     DISK_HUNG,
 
-    /** An I/O error has stopped a shard. */
+    /** Writes to its disk fail, or an I/O error has stopped a shard. */
     DISK_FAILED;
 
     public boolean isDiskFault() {
         return this == DISK_SLOW || this == DISK_HUNG || this == DISK_FAILED;
+    }
+
+    /** Whether writes to the node cannot be expected to complete at all. */
+    public boolean isDiskUnusable() {
+        return this == DISK_HUNG || this == DISK_FAILED;
     }
 }

@@ -268,14 +268,17 @@ public final class Coordinator {
     }
 
     /**
-     * Coordinates the write if this node is a replica in an active ring, and otherwise forwards it.
+     * Coordinates the write if this node is a replica in an active ring and its disk is sound, and
+     * otherwise forwards it.
      */
     public void put(PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
         PutRequest put = shard.rings().allowsCompression() ? request.compressed() : request;
-        if (isPrimary(request.key(), quorum)) {
-            write(put, Target.primary(shard.self()), quorum, true, listener);
-        } else {
+        if (!isPrimary(request.key(), quorum)) {
             forward(put, quorum, listener);
+        } else if (!shard.healthOf(shard.self()).isDiskFault()
+                || !new WriteRedirect(this, put, quorum, LateStoragePolicy.FORWARD, listener)
+                        .tryForwardNow()) {
+            write(put, Target.primary(shard.self()), quorum, LateStoragePolicy.FORWARD, listener);
         }
     }
 
@@ -283,23 +286,21 @@ public final class Coordinator {
             PutRequest request,
             Target self,
             QuorumSpec quorum,
-            boolean mayForward,
+            LateStoragePolicy ifLate,
             Consumer<WriteOutcome> listener) {
         switch (request.action()) {
             case KeyWrite.UpdateMap(MapUpdate update) ->
-                    new MapWritePreparation(this, request, quorum, mayForward, listener)
-                            .update(update);
+                    new MapWritePreparation(this, request, quorum, ifLate, listener).update(update);
             case KeyWrite.Store(Value value) -> {
                 Consumer<WriteOutcome> onOutcome =
                         request.context() != null && self.isPrimary()
-                                ? new MapWritePreparation(
-                                                this, request, quorum, mayForward, listener)
+                                ? new MapWritePreparation(this, request, quorum, ifLate, listener)
                                         .retryIfMapDeleted(value)
                                 : listener;
-                new WriteOperation(this, request, self, quorum, mayForward, onOutcome).start(value);
+                new WriteOperation(this, request, self, quorum, ifLate, onOutcome).start(value);
             }
             case KeyWrite.StoreTouched(Siblings siblings) ->
-                    new WriteOperation(this, request, self, quorum, mayForward, listener)
+                    new WriteOperation(this, request, self, quorum, ifLate, listener)
                             .start(
                                     new Merge.Touch(
                                             new ReplicatedRecord(
@@ -342,7 +343,7 @@ public final class Coordinator {
         shard.recordEvent(Event.WRITE_COORDINATED_BY_FALLBACK);
         PreferenceList preferenceList = shard.placement().readList(request.key(), quorum);
         Target self = new Target(shard.self(), preferenceList.primaries().getFirst());
-        write(request, self, quorum, false, listener);
+        write(request, self, quorum, LateStoragePolicy.WAIT, listener);
     }
 
     /** Coordinates a write that another node has forwarded. */
@@ -390,7 +391,9 @@ public final class Coordinator {
 
     private void coordinate(
             NodeId from, WriteRequest.ForwardWrite request, Consumer<WriteOutcome> listener) {
-        if (checkLease(request.quorum(), listener)
+        if (request.refuseAfterMillis() > 0 && !shard.isHealthy(shard.self())) {
+            listener.accept(LateStoragePolicy.REFUSED);
+        } else if (checkLease(request.quorum(), listener)
                 && shard.requestLimiter().admitOrReject(listener)) {
             PutRequest put =
                     new PutRequest(
@@ -410,7 +413,7 @@ public final class Coordinator {
                     put,
                     self,
                     request.quorum(),
-                    false,
+                    new LateStoragePolicy(false, request.refuseAfterMillis() * 1_000_000L),
                     Tracer.withTraceReply(
                             shard,
                             put.trace(),
@@ -437,6 +440,9 @@ public final class Coordinator {
      * lets the sender try the next replica.
      */
     private PeerReply toReply(long id, WriteOutcome outcome) {
+        if (outcome.equals(LateStoragePolicy.REFUSED)) {
+            return new PeerReply.Refused(id, shard.epoch(), PeerReply.Reason.EXPIRED);
+        }
         return outcome instanceof Failure.NotReady
                 ? new PeerReply.Refused(id, shard.epoch(), PeerReply.Reason.NOT_READY)
                 : new PeerReply.ForwardReply(id, shard.epoch(), outcome);

@@ -19,6 +19,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Forwards a client's write, in one hop, to a replica that can coordinate it.
@@ -30,10 +31,17 @@ import java.util.function.Consumer;
  *
  * <p>A write sent to a node that never replies has an unknown outcome. To make that rare, all
  * replicas are probed unless the first one has replied very recently, and the first to respond gets
- * the write.
+ * the write. Unhealthy replicas are left out while there are others.
+ *
+ * <p>A replica whose storage is late returns the write, and goes to the end of the line. Each
+ * refusal doubles the time that the next replica must wait before it refuses, so a write also
+ * completes if all disks are slow.
  */
 final class ForwardOperation extends Operation<WriteOutcome>
         implements PendingCalls.ReplyHandler<PeerReply.ForwardReply> {
+
+    private static final int FIRST_REFUSAL_MILLIS = 25;
+    private static final int MAX_REFUSALS = 6;
 
     private final Coordinator coordinator;
     private final PutRequest request;
@@ -41,6 +49,9 @@ final class ForwardOperation extends Operation<WriteOutcome>
     private final Deque<NodeId> candidates;
     private Round round;
     private boolean isProbing;
+    private int refusals;
+    private @Nullable NodeId lastToRefuse;
+    private Failure.@Nullable NoLease leaseFailure;
     private boolean isAwaitingNewerRing;
     private Failure.Outcome outcomeOnFailure = Failure.Outcome.NOTHING_DONE;
 
@@ -69,16 +80,25 @@ final class ForwardOperation extends Operation<WriteOutcome>
     }
 
     private void tryNextReplica() {
-        NodeId next = candidates.peek();
-        if (next == null) {
+        List<NodeId> preferred = preferredCandidates();
+        if (preferred.isEmpty()) {
             if (!tryCoordinateAsFallback()) {
-                finish(round.quorumNotMet(outcomeOnFailure));
+                finish(leaseFailure == null ? round.quorumNotMet(outcomeOnFailure) : leaseFailure);
             }
-        } else if (shard().latencies().hasRepliedRecently(next, shard().environment().nanos())) {
-            forwardTo(next);
+        } else if (shard().latencies()
+                .hasRepliedRecently(preferred.getFirst(), shard().environment().nanos())) {
+            forwardTo(preferred.getFirst());
         } else {
-            probeAll();
+            probeAll(preferred);
         }
+    }
+
+    private List<NodeId> preferredCandidates() {
+        List<NodeId> preferred =
+                candidates.stream()
+                        .filter(node -> shard().isHealthy(node) && !node.equals(lastToRefuse))
+                        .toList();
+        return preferred.isEmpty() ? List.copyOf(candidates) : preferred;
     }
 
     private void forwardTo(NodeId node) {
@@ -95,14 +115,25 @@ final class ForwardOperation extends Operation<WriteOutcome>
         }
     }
 
-    private void probeAll() {
+    private void probeAll(List<NodeId> nodes) {
         isProbing = true;
-        for (NodeId node : List.copyOf(candidates)) {
-            probe(node, request.key(), isUp -> onProbeResult(node, isUp));
-        }
+        // A probe from an earlier attempt says nothing about now.
+        abandonRequests();
+        nodes.forEach(this::probe);
         if (isProbing) {
             shard().recordEvent(Event.FORWARD_PROBED);
             schedule(PeerLatencies.UNRESPONSIVE_AFTER_NANOS, this::onSlowReplies);
+            if (!nodes.containsAll(candidates)) {
+                schedule(
+                        shard().latencies().stallThresholdNanos(nodes.getFirst()),
+                        () -> List.copyOf(candidates).forEach(this::probe));
+            }
+        }
+    }
+
+    private void probe(NodeId node) {
+        if (isProbing) {
+            probe(node, request.key(), isUp -> onProbeResult(node, isUp));
         }
     }
 
@@ -128,7 +159,10 @@ final class ForwardOperation extends Operation<WriteOutcome>
      */
     private void onSlowReplies() {
         boolean hasResponsiveCandidate = candidates.stream().anyMatch(shard()::isResponsive);
-        if (isProbing && (hasResponsiveCandidate || !tryCoordinateAsFallback())) {
+        if (isProbing && !hasResponsiveCandidate && coordinator.isPrimary(request.key(), quorum)) {
+            // The write returns to this node's own storage, however slow.
+            finish(round.quorumNotMet(outcomeOnFailure));
+        } else if (isProbing && (hasResponsiveCandidate || !tryCoordinateAsFallback())) {
             schedule(PeerLatencies.UNRESPONSIVE_AFTER_NANOS, this::onSlowReplies);
         }
     }
@@ -163,13 +197,26 @@ final class ForwardOperation extends Operation<WriteOutcome>
                 quorum,
                 remainingMillis(),
                 request.trace() != null,
-                request.overwrites());
+                request.overwrites(),
+                refuseAfterMillis());
+    }
+
+    private int refuseAfterMillis() {
+        return refusals < MAX_REFUSALS && candidates.stream().anyMatch(shard()::canCoordinate)
+                ? FIRST_REFUSAL_MILLIS << refusals
+                : 0;
     }
 
     @Override
     public void onReply(NodeId from, PeerReply.ForwardReply reply) {
-        tracer().recordReply(from, ReplicaState.OK);
-        finish(reply.outcome());
+        if (reply.outcome() instanceof Failure.NoLease failure) {
+            leaseFailure = failure;
+            tracer().recordReply(from, ReplicaState.NO_LEASE);
+            skipReplica(from, PeerReply.Reason.NOT_READY);
+        } else {
+            tracer().recordReply(from, ReplicaState.OK);
+            finish(reply.outcome());
+        }
     }
 
     @Override
@@ -177,6 +224,13 @@ final class ForwardOperation extends Operation<WriteOutcome>
         tracer().recordReply(from, rejection.reason().toReplicaState());
         switch (rejection.reason()) {
             case OTHER_EPOCH -> onEpochMismatch(shard().fetchRingIfNewer(from, rejection));
+            case EXPIRED -> {
+                if (refusals++ < MAX_REFUSALS) {
+                    lastToRefuse = from;
+                    candidates.add(from);
+                }
+                skipReplica(from, rejection.reason());
+            }
             case STORAGE_FAILED -> onFailed(from, ReplicaState.FAILED);
             default -> skipReplica(from, rejection.reason());
         }

@@ -30,7 +30,7 @@ final class MapWritePreparation {
     private final ShardContext shard;
     private final PutRequest request;
     private final QuorumSpec quorum;
-    private final boolean mayForward;
+    private final LateStoragePolicy ifLate;
     private final Consumer<WriteOutcome> listener;
     private final long deadline;
 
@@ -38,13 +38,13 @@ final class MapWritePreparation {
             Coordinator coordinator,
             PutRequest request,
             QuorumSpec quorum,
-            boolean mayForward,
+            LateStoragePolicy ifLate,
             Consumer<WriteOutcome> listener) {
         this.coordinator = coordinator;
         this.shard = coordinator.shard();
         this.request = request;
         this.quorum = quorum;
-        this.mayForward = mayForward;
+        this.ifLate = ifLate;
         this.listener = listener;
         this.deadline = shard.environment().nanos() + request.timeoutNanos();
     }
@@ -139,7 +139,7 @@ final class MapWritePreparation {
     private void write(Consumer<WriteOperation> start) {
         if (coordinator.isPrimary(request.key(), quorum)) {
             start.accept(newWriteOperation());
-        } else if (mayForward) {
+        } else if (ifLate.mayForward()) {
             coordinator.forward(request.withTimeout(remainingNanos()), quorum, listener);
         } else {
             listener.accept(new Failure.NotReady("the ring has changed"));
@@ -152,7 +152,7 @@ final class MapWritePreparation {
                 request.withTimeout(remainingNanos()),
                 Target.primary(shard.self()),
                 quorum,
-                mayForward,
+                ifLate,
                 listener);
     }
 

@@ -3,9 +3,7 @@ package coterie.replication.quorum;
 import coterie.ring.NodeId;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks how long the fastest other replica usually takes to acknowledge a write. Local storage
@@ -15,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 final class PeerWriteLatency {
 
     static final long MIN_SLOW_THRESHOLD_NANOS = 10_000_000L;
+
+    /** Applies until a peer has shown what to expect. */
+    private static final long INITIAL_SLOW_THRESHOLD_NANOS = 200_000_000L;
 
     private static final int SLOW_THRESHOLD_MULTIPLIER = 3;
     private static final double SMOOTHING = 0.05;
@@ -27,15 +28,13 @@ final class PeerWriteLatency {
     }
 
     /**
-     * Returns the peer that acknowledged a write most recently, or null if none has. Only write
-     * acknowledgements count, because a peer with a stalled or full disk still replies to other
-     * requests.
+     * Orders peers by how recently they acknowledged a write. Only write acknowledgements count,
+     * because a peer with a stalled or full disk still replies to other requests.
      */
-    @Nullable NodeId lastToAcknowledge(List<NodeId> peers) {
-        return peers.stream()
-                .filter(lastAckNanos::containsKey)
-                .max(Comparator.comparing(peer -> lastAckNanos.getOrDefault(peer, 0L)))
-                .orElse(null);
+    Comparator<NodeId> latestAckFirst() {
+        return Comparator.comparingLong(
+                        (NodeId peer) -> lastAckNanos.getOrDefault(peer, Long.MIN_VALUE))
+                .reversed();
     }
 
     void recordLatency(long nanos) {
@@ -44,6 +43,8 @@ final class PeerWriteLatency {
 
     /** How long a write waits for local storage before it is redirected to another coordinator. */
     long slowThresholdNanos() {
-        return Math.max(MIN_SLOW_THRESHOLD_NANOS, (long) (SLOW_THRESHOLD_MULTIPLIER * meanNanos));
+        return Math.max(
+                lastAckNanos.isEmpty() ? INITIAL_SLOW_THRESHOLD_NANOS : MIN_SLOW_THRESHOLD_NANOS,
+                (long) (SLOW_THRESHOLD_MULTIPLIER * meanNanos));
     }
 }

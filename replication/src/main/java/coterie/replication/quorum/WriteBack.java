@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the result of a strict read on R primaries before the response. It writes first to the
- * stale replicas that replied, and to a replica that was not queried if one of them fails. During a
- * ring change it needs R in each ring, so that a read in either finds the result.
+ * stale replicas that replied, and to a replica that was not queried if one of them fails, is
+ * unhealthy or is late. During a ring change it needs R in each ring, so that a read in either
+ * finds the result.
  */
 final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMet> {
 
@@ -24,6 +25,7 @@ final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMe
     private final ReadReplies replies;
     private final int replicaCount;
     private Round round;
+    private boolean writesToAll;
 
     /**
      * @param replies the read's replies, whose merge is written back
@@ -59,14 +61,24 @@ final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMe
         if (!hasEnded()) {
             Target primary = Target.primary(node);
             round = round.withState(primary, ReplicaState.PENDING);
+            writesToAll |= !shard().canCoordinate(node);
+            if (!writesToAll) {
+                schedule(shard().latencies().stallThresholdNanos(node), this::hedge);
+            }
             replicate(primary, new ReplicatedRecord(merged, replicaCount));
         }
+    }
+
+    private void hedge() {
+        writesToAll = true;
+        advance();
     }
 
     private void advance() {
         for (NodeId primary : round.primaries()) {
             boolean needsMoreReplicas =
-                    round.isJointQuorum()
+                    writesToAll
+                            || round.isJointQuorum()
                             || round.receivedOrPendingCount() < round.quorum().required();
             if (needsMoreReplicas && !round.wasContacted(primary)) {
                 writeTo(primary);

@@ -3,6 +3,7 @@ package coterie.replication.quorum;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.Health;
 import coterie.replication.api.KeyWrite;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.QuorumSpec;
@@ -71,15 +72,13 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
 
     /**
      * @param self this node, as a primary or as the fallback for one
-     * @param mayForward whether the write may be redirected to another coordinator; false if it was
-     *     already forwarded once
      */
     WriteOperation(
             Coordinator coordinator,
             PutRequest request,
             Target self,
             QuorumSpec quorum,
-            boolean mayForward,
+            LateStoragePolicy ifLate,
             Consumer<WriteOutcome> listener) {
         super(
                 coordinator.shard(),
@@ -96,7 +95,9 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                         && shard().rings().bucketProperties(key().bucket()).conflict()
                                 == BucketProperties.Conflict.LAST_WRITE_WINS;
         this.redirect =
-                mayForward ? new WriteRedirect(coordinator, request, quorum, listener) : null;
+                ifLate.equals(LateStoragePolicy.WAIT)
+                        ? null
+                        : new WriteRedirect(coordinator, request, quorum, ifLate, listener);
         this.round = WritePlan.of(shard(), key(), quorum, self);
     }
 
@@ -201,15 +202,16 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             }
         }
         shard().engine().update(steps);
-        if (redirect != null && redirect.canBypassSlowDisk(round.quorum())) {
-            slowDiskTimer =
-                    schedule(coordinator.peerWriteLatency().slowThresholdNanos(), this::onSlowDisk);
+        if (redirect != null) {
+            slowDiskTimer = schedule(redirect.slowThresholdNanos(), this::onSlowDisk);
         }
     }
 
     private void onSlowDisk() {
-        if (redirect != null && payload == null && hintedPrimaries.isEmpty()) {
-            redirect.withdrawLocalWrite(round.primaries());
+        boolean canDoWithoutSelf =
+                round.quorum().required() + hintedPrimaries.size() < round.quorum().n();
+        if (redirect != null && payload == null && !redirect.tryWithdraw(canDoWithoutSelf)) {
+            slowDiskTimer = schedule(WriteRedirect.RECHECK_NANOS, this::onSlowDisk);
         }
     }
 
@@ -275,6 +277,19 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         sendTo(peers);
         if (quorum.isSloppy() && !hasEnded()) {
             schedule(PeerLatencies.fallbackDelayNanos(request.timeoutNanos()), this::onSlowReplies);
+            addFallbacksForSlowDisks();
+        }
+    }
+
+    /** A primary with a slow disk still gets the write, but the quorum should not depend on it. */
+    private void addFallbacksForSlowDisks() {
+        int spareReplicas = round.quorum().n() - round.quorum().required();
+        for (NodeId primary : round.primaries()) {
+            if (shard().healthOf(primary) == Health.DISK_SLOW
+                    && --spareReplicas < 0
+                    && !sparesFallbacks()) {
+                tryFallback(primary);
+            }
         }
     }
 

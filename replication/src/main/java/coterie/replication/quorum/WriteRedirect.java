@@ -2,7 +2,6 @@ package coterie.replication.quorum;
 
 import coterie.replication.api.Failure;
 import coterie.replication.api.PutRequest;
-import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.shard.ShardContext;
@@ -10,33 +9,38 @@ import coterie.ring.NodeId;
 import coterie.ring.Target;
 import coterie.storage.UpdateOutcome;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Moves a write to another replica if the coordinator's storage is slow or closed.
  *
  * <p>No replica receives a write before the coordinator's storage has given it a dot, so one slow
- * disk would delay the whole quorum. The write is forwarded only after the storage has confirmed
- * that it dropped the write. It therefore never gets two dots.
+ * disk would delay the whole quorum. The write is forwarded, or returned to the node that forwarded
+ * it, only after the storage has confirmed that it dropped the write. It therefore never gets two
+ * dots.
  */
 final class WriteRedirect {
 
+    /** How often a write that had nowhere better to go looks again. */
+    static final long RECHECK_NANOS = 100_000_000L;
+
     private final Coordinator coordinator;
+    private final LateStoragePolicy policy;
     private final ShardContext shard;
     private final PutRequest request;
     private final QuorumSpec quorum;
     private final Consumer<WriteOutcome> listener;
 
     /** Volatile because the storage writer's thread checks whether the write was withdrawn. */
-    private volatile @Nullable NodeId newCoordinator;
+    private volatile boolean isWithdrawn;
 
     WriteRedirect(
             Coordinator coordinator,
             PutRequest request,
             QuorumSpec quorum,
+            LateStoragePolicy policy,
             Consumer<WriteOutcome> listener) {
+        this.policy = policy;
         this.coordinator = coordinator;
         this.shard = coordinator.shard();
         this.request = request;
@@ -44,46 +48,66 @@ final class WriteRedirect {
         this.listener = listener;
     }
 
-    /**
-     * Whether the write can succeed without this replica. A delete is not redirected, because
-     * without a context it also deletes the values that only this replica stores.
-     */
-    boolean canBypassSlowDisk(Quorum quorum) {
-        return !request.action().isDelete() && quorum.required() < quorum.n();
+    long slowThresholdNanos() {
+        return Math.max(
+                policy.refuseAfterNanos(), coordinator.peerWriteLatency().slowThresholdNanos());
     }
 
-    /** Asks the local storage to drop the write, if another primary can coordinate it. */
-    void withdrawLocalWrite(List<NodeId> primaries) {
-        List<NodeId> reachable =
-                primaries.stream()
-                        .filter(node -> !node.equals(shard.self()) && shard.isResponsive(node))
-                        .toList();
-        newCoordinator = coordinator.peerWriteLatency().lastToAcknowledge(reachable);
-        if (isWithdrawn()) {
+    /**
+     * Forwards a write that the local storage has not seen, if another primary can coordinate it.
+     */
+    boolean tryForwardNow() {
+        boolean canForward = !otherCoordinators().isEmpty();
+        if (canForward) {
+            forwardToOthers(request.timeoutNanos());
+        }
+        return canForward;
+    }
+
+    /**
+     * Asks the local storage to drop the write, if another primary can coordinate it sooner.
+     *
+     * @param canDoWithoutSelf whether the other primaries suffice for the quorum
+     */
+    boolean tryWithdraw(boolean canDoWithoutSelf) {
+        isWithdrawn =
+                (canDoWithoutSelf || shard.healthOf(shard.self()).isDiskFault())
+                        && !otherCoordinators().isEmpty();
+        if (isWithdrawn) {
             shard.engine().dropAbandonedUpdate(request.key());
         }
+        return isWithdrawn;
+    }
+
+    private List<NodeId> otherCoordinators() {
+        return shard.placement().readList(request.key(), quorum).primaries().stream()
+                .filter(node -> !node.equals(shard.self()) && shard.canCoordinate(node))
+                .sorted(coordinator.peerWriteLatency().latestAckFirst())
+                .toList();
     }
 
     boolean isWithdrawn() {
-        return newCoordinator != null;
+        return isWithdrawn;
     }
 
     /** Whether a write that the local storage rejected for this reason should be forwarded. */
     boolean shouldForward(UpdateOutcome.Cause cause, long remainingNanos) {
-        return cause == UpdateOutcome.Cause.CLOSED
+        return (cause == UpdateOutcome.Cause.CLOSED && policy.mayForward())
                 || (cause == UpdateOutcome.Cause.EXPIRED && isWithdrawn() && remainingNanos > 0);
     }
 
     void forward(UpdateOutcome.Cause cause, long remainingNanos) {
-        if (cause == UpdateOutcome.Cause.CLOSED) {
+        if (!policy.mayForward()) {
+            listener.accept(LateStoragePolicy.REFUSED);
+        } else if (cause == UpdateOutcome.Cause.CLOSED) {
             coordinator.forward(request.withTimeout(remainingNanos), quorum, listener);
         } else {
-            forwardTo(Objects.requireNonNull(newCoordinator), remainingNanos);
+            forwardToOthers(remainingNanos);
         }
     }
 
     /** Passes on a lower bound for the write time, to keep this shard's write times in order. */
-    private void forwardTo(NodeId replica, long remainingNanos) {
+    private void forwardToOthers(long remainingNanos) {
         long minimumMillis =
                 coordinator
                         .clock()
@@ -95,12 +119,12 @@ final class WriteRedirect {
                         request.withTimeout(remainingNanos).withLatestWriteMillis(minimumMillis),
                         quorum,
                         shard.placement().readList(request.key(), quorum),
-                        List.of(replica),
+                        otherCoordinators(),
                         outcome -> onOutcome(outcome, deadline - shard.environment().nanos()))
                 .start();
     }
 
-    /** If the other replica did not apply the write, retries it on the local storage. */
+    /** If no other replica applied the write, retries it on the local storage. */
     private void onOutcome(WriteOutcome outcome, long remainingNanos) {
         if (outcome instanceof WriteOutcome.Written(_, _, Long millis, _, _) && millis != null) {
             coordinator.clock().recordIssued(millis);
@@ -112,7 +136,7 @@ final class WriteRedirect {
                     request.withTimeout(remainingNanos),
                     Target.primary(shard.self()),
                     quorum,
-                    false,
+                    LateStoragePolicy.WAIT,
                     listener);
         } else {
             listener.accept(outcome);

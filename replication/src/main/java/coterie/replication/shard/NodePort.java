@@ -1,5 +1,6 @@
 package coterie.replication.shard;
 
+import coterie.replication.api.Health;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.ring.NodeId;
@@ -17,6 +18,12 @@ public interface NodePort {
 
     /** Whether the failure detector considers the member alive. */
     boolean isReachable(NodeId member);
+
+    /**
+     * The health by which requests avoid a member. If most members are unhealthy, there is nowhere
+     * better to go, and all count as healthy.
+     */
+    Health routingHealthOf(NodeId member);
 
     /** Whether the node may serve strict requests at this time, on the first shard's clock. */
     boolean mayServeStrict(long nowNanos);

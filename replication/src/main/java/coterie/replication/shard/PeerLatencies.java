@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks each peer's recent response times as one shard sees them, and which peers have fallen
@@ -43,6 +44,8 @@ public final class PeerLatencies {
     /** How long a stale peer is ranked last among the reachable peers. */
     private static final long STALE_PENALTY_NANOS = 1_000_000_000L;
 
+    private static final long MIN_STALL_NANOS = 50_000_000;
+    private static final int STALL_FACTOR = 4;
     private static final long INITIAL_ESTIMATE_NANOS = 10_000_000;
     private static final double MEAN_SMOOTHING = 0.1;
     private static final double PERCENTILE_STEP = 0.05;
@@ -59,6 +62,7 @@ public final class PeerLatencies {
         private long pendingSinceNanos;
         private boolean wasStale;
         private long staleAtNanos;
+        private @Nullable Long stallEndNanos;
 
         long replyWaitNanos(long now) {
             long waitNanos = isReplyPending ? now - pendingSinceNanos : 0;
@@ -121,6 +125,22 @@ public final class PeerLatencies {
         return stats != null && stats.replyWaitNanos(now) >= UNRESPONSIVE_AFTER_NANOS;
     }
 
+    /**
+     * The replies that one stall has delayed count as one sample, or they would inflate the
+     * estimates long after it.
+     */
+    void recordLatency(NodeId peer, long sentNanos, long now) {
+        PeerStats stats = peers.computeIfAbsent(peer, _ -> new PeerStats());
+        Long stallEndNanos = stats.stallEndNanos;
+        if (stallEndNanos == null || sentNanos - stallEndNanos >= 0) {
+            if (now - sentNanos
+                    > Math.max((double) MIN_STALL_NANOS, STALL_FACTOR * stats.p95Nanos)) {
+                stats.stallEndNanos = now;
+            }
+            recordLatency(peer, now - sentNanos);
+        }
+    }
+
     void recordLatency(NodeId peer, long nanos) {
         PeerStats stats = peers.computeIfAbsent(peer, _ -> new PeerStats());
         stats.meanNanos += MEAN_SMOOTHING * (nanos - stats.meanNanos);
@@ -174,5 +194,10 @@ public final class PeerLatencies {
     public long hedgeAfterNanos(NodeId peer) {
         PeerStats stats = peers.get(peer);
         return stats == null ? INITIAL_ESTIMATE_NANOS : (long) stats.p95Nanos;
+    }
+
+    /** How long to wait for the peer before a request takes a costlier way around it. */
+    public long stallThresholdNanos(NodeId peer) {
+        return MIN_STALL_NANOS + hedgeAfterNanos(peer);
     }
 }

@@ -138,7 +138,7 @@ public final class PendingCalls {
         }
         callsById.remove(key);
         if (call.isRead() && call.replyType().isInstance(reply)) {
-            latencies.recordLatency(from, now - call.sentAtNanos());
+            latencies.recordLatency(from, call.sentAtNanos(), now);
         }
         call.dispatch(reply);
         return true;

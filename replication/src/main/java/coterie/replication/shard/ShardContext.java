@@ -1,6 +1,7 @@
 package coterie.replication.shard;
 
 import coterie.replication.api.Failure;
+import coterie.replication.api.Health;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
@@ -181,17 +182,37 @@ public final class ShardContext {
         return canSendTo(peer) && node.isReachable(peer);
     }
 
-    /** Whether the peer is reachable and its replies are not overdue. */
+    /** Whether the peer is reachable, its disk works, and its replies are not overdue. */
     public boolean isResponsive(NodeId peer) {
-        return isReachable(peer) && !latencies.isUnresponsive(peer, environment().nanos());
+        return isReachable(peer)
+                && !healthOf(peer).isDiskUnusable()
+                && !latencies.isUnresponsive(peer, environment().nanos());
+    }
+
+    /** See {@link NodePort#routingHealthOf}. */
+    public Health healthOf(NodeId member) {
+        return node.routingHealthOf(member);
+    }
+
+    public boolean isHealthy(NodeId member) {
+        return healthOf(member) == Health.HEALTHY;
+    }
+
+    /** Whether the member is responsive and healthy, so that a request may rely on it alone. */
+    public boolean canCoordinate(NodeId member) {
+        return isHealthy(member) && isResponsive(member);
     }
 
     /**
-     * Returns the nodes in the order in which to contact them: this node, then the fastest
-     * reachable peers.
+     * Returns the nodes in the order in which to contact them: this node, then the fastest peers.
+     * Unhealthy and unreachable nodes come last.
      */
     public List<NodeId> rankByLatency(List<NodeId> nodes) {
-        return latencies.rankByLatency(nodes, self(), node::isReachable, environment().nanos());
+        return latencies.rankByLatency(
+                nodes,
+                self(),
+                member -> node.isReachable(member) && isHealthy(member),
+                environment().nanos());
     }
 
     public boolean areHintsEnabled() {

@@ -151,6 +151,11 @@ final class AcceptorPoll extends Operation<Void>
                 });
     }
 
+    /** Brings the deadline forward. */
+    void finishAfter(long nanos) {
+        schedule(nanos, this::onDeadline);
+    }
+
     private RegisterRequest.AcceptorCall newRequest(long id, AcceptorRequest query) {
         return new RegisterRequest.AcceptorCall(id, epoch, key, query, remainingMillis());
     }

@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class KeyProposer implements Proposer.Port {
 
     private static final Backoff RETRY_BACKOFF = new Backoff(2_000_000L, 256_000_000L);
+    private static final long LOCAL_READ_TIMEOUT_NANOS = 50_000_000L;
 
     /**
      * A round is restarted if one phase takes longer than the request's timeout divided by this
@@ -161,20 +162,25 @@ final class KeyProposer implements Proposer.Port {
 
     @Override
     public void readLocalState(Consumer<@Nullable RegisterState> listener) {
+        // Phase 1 fetches the values from the other replicas if the local disk does not.
+        Environment.Timer timeout =
+                shard.environment().schedule(LOCAL_READ_TIMEOUT_NANOS, () -> listener.accept(null));
         replica.serve(
                 new RegisterRequest.AcceptorCall(
                         0, shard.epoch(), key, AcceptorRequest.Read.READ, 0),
-                reply ->
-                        listener.accept(
-                                reply
-                                                instanceof
-                                                RegisterReply.AcceptorResponse(
-                                                        _,
-                                                        _,
-                                                        AcceptorReply.CurrentState stateReply,
-                                                        _)
-                                        ? stateReply.state()
-                                        : null));
+                reply -> {
+                    timeout.cancel();
+                    listener.accept(
+                            reply
+                                            instanceof
+                                            RegisterReply.AcceptorResponse(
+                                                    _,
+                                                    _,
+                                                    AcceptorReply.CurrentState stateReply,
+                                                    _)
+                                    ? stateReply.state()
+                                    : null);
+                });
     }
 
     /** Receives the replicas' responses to one request. */

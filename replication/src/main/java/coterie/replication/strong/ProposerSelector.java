@@ -34,12 +34,11 @@ final class ProposerSelector {
                 new ArrayDeque<>(
                         StrongPlacement.acceptorSet(shard, key).primariesByRing().getFirst());
         candidates.removeIf(node -> !node.equals(shard.self()) && !shard.isResponsive(node));
-        if (!avoidedUntilNanos.isEmpty()) {
-            avoidedUntilNanos
-                    .values()
-                    .removeIf(untilNanos -> shard.environment().nanos() - untilNanos >= 0);
-            List<NodeId> avoided =
-                    candidates.stream().filter(avoidedUntilNanos::containsKey).toList();
+        avoidedUntilNanos
+                .values()
+                .removeIf(untilNanos -> shard.environment().nanos() - untilNanos >= 0);
+        if (candidates.stream().anyMatch(this::isAvoided)) {
+            List<NodeId> avoided = candidates.stream().filter(this::isAvoided).toList();
             candidates.removeAll(avoided);
             candidates.addAll(avoided);
         }
@@ -52,5 +51,9 @@ final class ProposerSelector {
      */
     void avoid(NodeId node) {
         avoidedUntilNanos.put(node, shard.environment().nanos() + AVOID_NANOS);
+    }
+
+    private boolean isAvoided(NodeId node) {
+        return avoidedUntilNanos.containsKey(node) || !shard.isHealthy(node);
     }
 }

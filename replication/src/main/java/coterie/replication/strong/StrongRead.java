@@ -28,6 +28,7 @@ final class StrongRead implements AcceptorPoll.Listener {
     private final Runnable onRoundNeeded;
     private ObjLongConsumer<Version> ageListener = (_, _) -> {};
     private List<NodeId> remainingReplicas = List.of();
+    private int replies;
 
     /**
      * @param onRoundNeeded runs if the replies do not show which state is chosen, or if the
@@ -93,6 +94,13 @@ final class StrongRead implements AcceptorPoll.Listener {
         }
         if (progress != QuorumRead.Progress.PENDING) {
             poll.stop();
+        } else if (++replies == acceptors.majority()) {
+            // A round needs only this majority, so a stalled replica is not worth a long wait.
+            poll.finishAfter(
+                    acceptors.members().stream()
+                            .mapToLong(shard.latencies()::stallThresholdNanos)
+                            .max()
+                            .orElseThrow());
         }
         if (progress == QuorumRead.Progress.NEEDS_ROUND) {
             onFinished();

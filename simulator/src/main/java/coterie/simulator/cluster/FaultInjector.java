@@ -6,6 +6,7 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.testkit.Network;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Gossip;
+import coterie.replication.transport.message.HealthMessage;
 import coterie.replication.transport.message.LeaseGrant;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.NodeMessage.ClockMessage;
@@ -232,6 +233,7 @@ final class FaultInjector {
                     RingReport _,
                     LeaseGrant _,
                     ClockMessage _,
+                    HealthMessage _,
                     PositionReport _,
                     WitnessRequest _,
                     WitnessReply _ ->
@@ -286,7 +288,8 @@ final class FaultInjector {
                     write.quorum(),
                     write.timeoutMillis(),
                     write.isTraced(),
-                    write.overwrites());
+                    write.overwrites(),
+                    0);
         }
         return message;
     }

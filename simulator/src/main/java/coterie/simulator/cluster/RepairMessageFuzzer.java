@@ -2,6 +2,7 @@ package coterie.simulator.cluster;
 
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Gossip;
+import coterie.replication.transport.message.HealthMessage;
 import coterie.replication.transport.message.LeaseGrant;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.NodeMessage.ClockMessage;
@@ -64,6 +65,7 @@ final class RepairMessageFuzzer {
                     RingReport _,
                     LeaseGrant _,
                     ClockMessage _,
+                    HealthMessage _,
                     PositionReport _,
                     WitnessRequest _,
                     WitnessReply _ ->

@@ -4,6 +4,7 @@ import coterie.consensus.LogSlot;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Gossip;
+import coterie.replication.transport.message.HealthMessage;
 import coterie.replication.transport.message.LeaseGrant;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.NodeMessage.ClockMessage;
@@ -77,6 +78,7 @@ final class RingFaultInjector {
             case RingReport _,
                     LeaseGrant _,
                     ClockMessage _,
+                    HealthMessage _,
                     PositionReport _,
                     WitnessRequest _,
                     WitnessReply _,

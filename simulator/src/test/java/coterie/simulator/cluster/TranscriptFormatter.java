@@ -8,6 +8,7 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.FeedPeerRequest;
 import coterie.replication.transport.message.Gossip;
+import coterie.replication.transport.message.HealthMessage;
 import coterie.replication.transport.message.LeaseGrant;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.NodeMessage.ClockMessage;
@@ -122,6 +123,7 @@ final class TranscriptFormatter {
             case RingReport report -> "RingReport of epoch " + report.epoch();
             case LeaseGrant grant -> "LeaseGrant" + (grant.isGranted() ? "" : ", denied");
             case ClockMessage clock -> clock.getClass().getSimpleName();
+            case HealthMessage health -> health.getClass().getSimpleName();
             case PositionReport _ -> "PositionReport";
             case WitnessRequest _ -> "WitnessRequest";
             case WitnessReply _ -> "WitnessReply";

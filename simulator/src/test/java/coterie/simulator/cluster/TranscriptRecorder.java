@@ -3,6 +3,7 @@ package coterie.simulator.cluster;
 import coterie.replication.shard.Event;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Gossip;
+import coterie.replication.transport.message.HealthMessage;
 import coterie.replication.transport.message.LeaseGrant;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.MessageCodec;
@@ -130,6 +131,7 @@ final class TranscriptRecorder implements NodeObserver {
                     RingReport _,
                     LeaseGrant _,
                     ClockMessage _,
+                    HealthMessage _,
                     PositionReport _,
                     WitnessRequest _,
                     WitnessReply _ ->

@@ -60,6 +60,12 @@ public final class Replica {
     }
 
     public void read(NodeId from, PeerRequest.Read request) {
+        if (shard.engine().isStopped()) {
+            shard.reply(
+                    from,
+                    new PeerReply.Refused(request.id(), shard.epoch(), Reason.STORAGE_FAILED));
+            return;
+        }
         shard.budget().recordPeerRequest();
         read(request, reply -> shard.reply(from, reply));
     }

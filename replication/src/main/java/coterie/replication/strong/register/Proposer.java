@@ -53,7 +53,10 @@ public class Proposer {
          */
         void tryQuorumRead(Proposal proposal);
 
-        /** Passes the local replica's state to the listener, or null if it is unavailable. */
+        /**
+         * Passes the local replica's state to the listener, or null if it is unavailable. Only the
+         * first call of the listener counts.
+         */
         default void readLocalState(Consumer<@Nullable RegisterState> listener) {
             listener.accept(null);
         }

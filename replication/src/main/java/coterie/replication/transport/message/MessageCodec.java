@@ -180,6 +180,8 @@ public final class MessageCodec {
             case Gossip.PingResult.KIND -> Gossip.PingResult.decode(id, epoch, in);
             case Gossip.PushPullReply.KIND -> Gossip.PushPullReply.decode(id, epoch, in);
             case ConsensusMessage.KIND -> ConsensusMessage.decode(epoch, in);
+            case HealthMessage.HealthReport.KIND -> HealthMessage.HealthReport.decode(epoch, in);
+            case HealthMessage.StopAcknowledged.KIND -> new HealthMessage.StopAcknowledged(epoch);
             case RingReport.KIND -> RingReport.decode(epoch, in);
             case LeaseGrant.KIND -> LeaseGrant.decode(epoch, in);
             case WitnessRequest.KIND -> WitnessRequest.decode(epoch, in);

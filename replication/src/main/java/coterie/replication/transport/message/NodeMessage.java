@@ -9,6 +9,7 @@ import coterie.storage.version.Value;
 /** A message for a node as a whole rather than for a key. It goes to the node's first shard. */
 public sealed interface NodeMessage extends Message
         permits Gossip,
+                HealthMessage,
                 ConsensusMessage,
                 RingReport,
                 LeaseGrant,

@@ -232,6 +232,8 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
      * @param latestMillis the latest write timestamp that the client has seen, or null
      * @param quorum how many replicas store the write, and how many must acknowledge it
      * @param timeoutMillis the remainder of the client's timeout
+     * @param refuseAfterMillis if not 0, the sender has another coordinator, so the receiver should
+     *     refuse if it is unhealthy or its storage has not applied the write by then
      */
     record ForwardWrite(
             long id,
@@ -243,7 +245,8 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             QuorumSpec quorum,
             int timeoutMillis,
             boolean isTraced,
-            boolean overwrites)
+            boolean overwrites,
+            int refuseAfterMillis)
             implements WriteRequest<PeerReply.ForwardReply> {
 
         static final int KIND = 0x03;
@@ -254,6 +257,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         private static final int TRACED = 16;
         private static final int LOCAL = 32;
         private static final int OVERWRITES = 64;
+        private static final int MAY_REFUSE = 128;
 
         /** Creates an untraced write of a value, without a timestamp from the client. */
         public ForwardWrite(
@@ -274,7 +278,8 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                     quorum,
                     timeoutMillis,
                     false,
-                    false);
+                    false,
+                    0);
         }
 
         @Override
@@ -297,7 +302,8 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                             | (quorum.kind() == Quorum.Kind.SESSION ? SESSION : 0)
                             | (quorum.kind() == Quorum.Kind.LOCAL ? LOCAL : 0)
                             | (isTraced ? TRACED : 0)
-                            | (overwrites ? OVERWRITES : 0));
+                            | (overwrites ? OVERWRITES : 0)
+                            | (refuseAfterMillis > 0 ? MAY_REFUSE : 0));
             out.u8(quorum.n());
             MessageFields.putQuorumSize(out, quorum.count());
             out.u32(timeoutMillis);
@@ -310,6 +316,9 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             }
             if (quorum.kind() == Quorum.Kind.SESSION) {
                 out.u16(quorum.earlierN().bits());
+            }
+            if (refuseAfterMillis > 0) {
+                out.u16(refuseAfterMillis);
             }
         }
 
@@ -344,7 +353,8 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                     quorum,
                     timeoutMillis,
                     (flags & TRACED) != 0,
-                    (flags & OVERWRITES) != 0);
+                    (flags & OVERWRITES) != 0,
+                    (flags & MAY_REFUSE) != 0 ? in.u16() : 0);
         }
     }
 }

@@ -199,7 +199,8 @@ final class MessageExamples {
                             quorumSpec(replicaCount, random),
                             timeoutMillis,
                             random.nextBoolean(),
-                            random.nextBoolean());
+                            random.nextBoolean(),
+                            0);
             default ->
                     new PeerRequest.ListKeys(
                             id,

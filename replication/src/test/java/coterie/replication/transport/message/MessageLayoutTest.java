@@ -8,6 +8,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.Outcome;
 import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.Health;
 import coterie.replication.api.KeyWrite;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumReceipt;
@@ -182,7 +183,8 @@ class MessageLayoutTest {
                         new QuorumSpec(3, new ReplicaCount.Exactly(2), Quorum.Kind.STRICT),
                         2_000,
                         false,
-                        false),
+                        false,
+                        0),
                 "03"
                         + HEADER
                         + KEY_BYTES
@@ -403,6 +405,15 @@ class MessageLayoutTest {
     }
 
     @Test
+    void encodesHealthMessages() {
+        String header = "0000000000000000" + "0000000000000005";
+        assertLayout(
+                new HealthMessage.HealthReport(EPOCH, Health.DISK_SLOW, 400),
+                "a8" + header + "03" + "00000190");
+        assertLayout(new HealthMessage.StopAcknowledged(EPOCH), "a9" + header);
+    }
+
+    @Test
     void encodesClockMessages() {
         String header = "0000000000000000" + "0000000000000005" + "00000000000000ab";
         assertLayout(new ClockMessage.ReadClock(EPOCH, 0xAB), "a6" + header);
@@ -544,7 +555,8 @@ class MessageLayoutTest {
                         quorum,
                         2_000,
                         false,
-                        false),
+                        false,
+                        0),
                 "03" + HEADER + KEY_BYTES + "000302" + "000007d0" + "01" + contentType + content);
     }
 }
