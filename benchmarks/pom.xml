@@ -24,6 +24,10 @@
         </dependency>
         <dependency>
             <groupId>io.coterie</groupId>
+            <artifactId>coterie-client</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>io.coterie</groupId>
             <artifactId>coterie-server</artifactId>
         </dependency>
         <dependency>

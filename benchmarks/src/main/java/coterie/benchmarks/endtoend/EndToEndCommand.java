@@ -27,6 +27,8 @@ import picocli.CommandLine.Option;
                     + " cache smaller than the data), latency against rate, overload, a dead node,"
                     + " recovery after an absence, a crash or a lost disk, backups, and two regions."
                     + " It starts and stops the nodes itself.",
+            "'--only sick' counts failed and slow requests while one node of four is sick, and"
+                    + " does the same for etcd. It needs Linux 5.19 and gcc.",
             "Percentiles are those of successful requests, and count from when a request was due."
                     + " 'server µs' is the CPU time of all nodes per request, and 'client µs' that of"
                     + " the load generator, which shares the machine."
@@ -50,14 +52,15 @@ public final class EndToEndCommand extends BenchmarkCommand {
         recovery,
         pause,
         backup,
-        regions
+        regions,
+        sick
     }
 
     @Option(
             names = "--only",
             split = ",",
             paramLabel = "PART",
-            description = "${COMPLETION-CANDIDATES}. Default: all.")
+            description = "${COMPLETION-CANDIDATES}. Default: all but sick.")
     private List<Experiment> only = List.of();
 
     @Option(
@@ -92,6 +95,7 @@ public final class EndToEndCommand extends BenchmarkCommand {
                             + " are compared, and other parts run only if --only names them.")
     private List<String> baseline = List.of();
 
+    @Mixin private final SickNodeOptions sickNode = new SickNodeOptions();
     @Mixin private final TestbedOptions options = new TestbedOptions();
     @Mixin private final TableOptions tables = new TableOptions();
 
@@ -114,6 +118,9 @@ public final class EndToEndCommand extends BenchmarkCommand {
             throws IOException, InterruptedException {
         Testbed testbed = options.createTestbed(experimentSize(), progress);
         List<ExperimentResult> sections = new ArrayList<>();
+        if (only.contains(Experiment.sick)) {
+            sections.add(sickNode.createExperiment(testbed).measure());
+        }
         if (!baseline.isEmpty()) {
             sections.add(new BaselineExperiment(testbed, baseline).measure());
         }

@@ -58,7 +58,9 @@ final class ExperimentReport {
             section.notes().forEach(note -> out.println("- " + note));
             if (!section.rows().isEmpty()) {
                 out.println();
-                table.printMarkdown(section.rows(), out);
+                section.table()
+                        .ifPresentOrElse(
+                                out::print, () -> table.printMarkdown(section.rows(), out));
             }
         }
     }

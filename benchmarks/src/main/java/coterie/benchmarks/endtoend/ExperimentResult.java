@@ -13,13 +13,25 @@ import java.util.Optional;
  * @param notes the lines below the heading
  * @param rows the table's rows
  * @param chart its chart, if any
+ * @param table Markdown that replaces the standard table of the rows, if any
  */
 record ExperimentResult(
         String name,
         String title,
         List<String> notes,
         List<VariantSummary> rows,
-        Optional<Chart> chart) {
+        Optional<Chart> chart,
+        Optional<String> table) {
+    /** A section with the standard table. */
+    ExperimentResult(
+            String name,
+            String title,
+            List<String> notes,
+            List<VariantSummary> rows,
+            Optional<Chart> chart) {
+        this(name, title, notes, rows, chart, Optional.empty());
+    }
+
     /** A section without a chart. */
     ExperimentResult(String name, String title, List<String> notes, List<VariantSummary> rows) {
         this(name, title, notes, rows, Optional.empty());

@@ -1,7 +1,7 @@
 /**
  * The end-to-end benchmark {@code ./coterie bench outside}. It measures what clients of three
  * {@code serve} processes observe: by value size, by key count, up to saturation, under overload,
- * and with a dead node.
+ * and with a dead or sick node.
  *
  * <p>In reading order: {@link coterie.benchmarks.endtoend.EndToEndCommand} parses the options. The
  * experiments are {@link coterie.benchmarks.endtoend.ValueSizeExperiment}, {@link

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
 
 /** Queries the cluster under test over HTTP for the information that benchmarks need. */
@@ -101,6 +102,39 @@ public final class AdminProbe implements AutoCloseable {
             }
         }
         return endpointByNode;
+    }
+
+    /** Whether a node regards itself as the leader of the metadata log. */
+    public boolean isLeader(int node) throws IOException, InterruptedException {
+        return get(endpoints.get(node), "/v1/cluster")
+                .path("leader")
+                .asText()
+                .equals(ProcessCluster.nodeId(node));
+    }
+
+    /** Whether the member is active, and no ring change is in progress. */
+    public boolean hasJoined(String id) throws IOException, InterruptedException {
+        JsonNode cluster = get(endpoints.getFirst(), "/v1/cluster");
+        return !cluster.hasNonNull("change")
+                && cluster.path("members")
+                        .valueStream()
+                        .anyMatch(member ->
+                                member.path("id").asText().equals(id)
+                                        && member.path("state").asText().equals("active"));
+    }
+
+    /** Fetches a page from a node of any store. It is empty unless 200 is returned in time. */
+    public Optional<String> fetch(int node, String path, Duration timeout)
+            throws InterruptedException {
+        HttpRequest request =
+                HttpRequest.newBuilder(endpoints.get(node).resolve(path)).timeout(timeout).build();
+        try {
+            return Optional.of(http.send(request, HttpResponse.BodyHandlers.ofString()))
+                    .filter(response -> response.statusCode() == 200)
+                    .map(HttpResponse::body);
+        } catch (IOException _) {
+            return Optional.empty();
+        }
     }
 
     /** The number of hints that all nodes hold. */

@@ -31,7 +31,8 @@ public final class OperationStats {
         this.absentIsFailure = absentIsFailure;
     }
 
-    void recordResponse(ClientOperation operation, ServerResponse response, long latencyNanos) {
+    public void recordResponse(
+            ClientOperation operation, ServerResponse response, long latencyNanos) {
         boolean isAllowedMiss =
                 response.isNotFound()
                         && operation.kind() == ClientOperation.Kind.READ

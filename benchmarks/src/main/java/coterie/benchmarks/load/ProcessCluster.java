@@ -66,22 +66,40 @@ public final class ProcessCluster implements AutoCloseable {
                                     nodeId(node) + "=" + HOST + ":" + ports.get(nodes + node))
                             .collect(Collectors.joining(","));
             for (int node = 0; node < nodes; node++) {
-                ProcessBuilder serve =
-                        coterieCommand(
-                                settings,
-                                "serve",
-                                "--id=" + nodeId(node),
-                                "--data=" + directory(node),
-                                "--http=" + HOST + ":" + ports.get(node),
-                                "--peer=" + HOST + ":" + ports.get(nodes + node),
-                                "--cluster=" + members);
-                launch(serve.redirectError(Redirect.appendTo(logFile(node).toFile())));
+                launchNode(
+                        ports.get(node), ports.get(nodes + node), "--cluster=" + members, settings);
             }
             for (int node = 0; node < nodes; node++) {
                 awaitNode(node);
             }
             return ports.subList(0, nodes);
         });
+    }
+
+    /** Starts one more {@code serve} process, which gets no clients, and returns its id at once. */
+    public String join() throws IOException {
+        List<Integer> free = Ports.findFree(2);
+        launchNode(
+                free.getFirst(),
+                free.getLast(),
+                "--join=" + HOST + ":" + ports.getLast(),
+                List.of());
+        return nodeId(processes.size() - 1);
+    }
+
+    private void launchNode(int httpPort, int peerPort, String membership, List<String> settings)
+            throws IOException {
+        int node = processes.size();
+        ProcessBuilder serve =
+                coterieCommand(
+                        settings,
+                        "serve",
+                        "--id=" + nodeId(node),
+                        "--data=" + directory(node),
+                        "--http=" + HOST + ":" + httpPort,
+                        "--peer=" + HOST + ":" + peerPort,
+                        membership);
+        launch(serve.redirectError(Redirect.appendTo(logFile(node).toFile())));
     }
 
     private void awaitNode(int node) throws IOException {

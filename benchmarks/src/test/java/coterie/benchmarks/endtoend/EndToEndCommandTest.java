@@ -108,6 +108,38 @@ class EndToEndCommandTest {
                 .contains("| uncached strong writes | ", "| 10 % of the peak, baseline | ");
     }
 
+    @Tag("long")
+    @Tag("processes")
+    @Test
+    void sickNodeEventsProduceATableAndAChart(@TempDir Path directory) {
+        int status =
+                command.run(
+                        "--launcher=" + String.join(",", ClassPathLauncher.command()),
+                        "--tiny",
+                        "--only=sick",
+                        "--systems=coterie,java-client",
+                        "--events=failing-disk,leave",
+                        "--event-seconds=1",
+                        "--rate=50",
+                        "--output=" + directory);
+
+        assertThat(status).as(command.err()).isZero();
+        assertThat(command.out())
+                .contains("| Java client, all nodes |", "| failing-disk | ", "| leave | ")
+                .doesNotContain("| join | ");
+        assertThat(directory.resolve("outside-sick.svg")).isNotEmptyFile();
+    }
+
+    @Test
+    void invalidSickNodeOptionsAreUsageErrors() {
+        assertThat(command.run("--only=sick", "--event-seconds=0")).isEqualTo(2);
+        assertThat(command.run("--only=sick", "--rate=9")).isEqualTo(2);
+        assertThat(command.run("--only=sick", "--systems=etcd-leader", "--events=join"))
+                .isEqualTo(2);
+        assertThat(command.err())
+                .contains("from 1 to 600, not 0", "[join] are measured only for Coterie");
+    }
+
     @Test
     void invalidOptionsAreUsageErrors() {
         assertThat(command.run("--keys=1,2,3")).isEqualTo(2);

@@ -1,0 +1,141 @@
+package coterie.benchmarks.endtoend;
+
+import static coterie.benchmarks.harness.Formats.format;
+
+import coterie.benchmarks.charts.BarGridChart;
+import coterie.benchmarks.charts.BarGridChart.Bar;
+import coterie.benchmarks.charts.BarGridChart.Panel;
+import coterie.benchmarks.charts.BarGridChart.RowLabel;
+import coterie.benchmarks.charts.MeasuredValue;
+import coterie.benchmarks.harness.Formats;
+import coterie.benchmarks.harness.ResultTable;
+import coterie.benchmarks.load.OperationStats;
+import coterie.benchmarks.load.RunResult;
+import coterie.benchmarks.load.VariantSummary;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** The table and the chart of {@link SickNodeExperiment}. */
+record SickNodeReport(List<Sample> samples) {
+    static final String HEALTHY_NODES = "healthy";
+    static final String ALL_NODES = "all nodes";
+
+    private static final List<String> SCOPES = List.of(HEALTHY_NODES, ALL_NODES);
+
+    /** The 99.9th percentile that the Dynamo paper sets as its goal. */
+    private static final Duration SLOW = Duration.ofMillis(300);
+
+    /** The requests to one system during one event, through the nodes that the scope names. */
+    record Sample(
+            NodeEvent event,
+            SickSystem system,
+            String scope,
+            double seconds,
+            OperationStats stats) {
+        String describe() {
+            return format(
+                    "%s, %s: %s in %.0f s %s",
+                    event,
+                    heading(),
+                    counts(),
+                    seconds,
+                    stats.failed() == 0 ? "" : stats.failures());
+        }
+
+        private String heading() {
+            return system.title + ", " + scope;
+        }
+
+        private long total() {
+            return stats.succeeded() + stats.failed();
+        }
+
+        private long failedOrSlow() {
+            return stats.withTimeout(SLOW, "slow").failed();
+        }
+
+        private String counts() {
+            return format(
+                    "%,d + %,d of %,d", stats.failed(), failedOrSlow() - stats.failed(), total());
+        }
+
+        private Bar bar() {
+            double percent = 100.0 * failedOrSlow() / total();
+            return new Bar(MeasuredValue.of(percent), "%", Formats.twoSignificantDigits(percent));
+        }
+
+        private VariantSummary summary() {
+            VariantSummary row = new VariantSummary(event + ", " + heading(), total() / seconds);
+            row.add(new RunResult(row.name(), 1, seconds, stats, Double.NaN, Double.NaN));
+            return row;
+        }
+    }
+
+    ExperimentResult result(String title, List<String> notes) {
+        String legend =
+                "a cell counts the requests that failed + those that succeeded after over 300 ms";
+        return new ExperimentResult(
+                "sick",
+                title,
+                Stream.concat(Stream.of(legend), notes.stream()).toList(),
+                samples.stream().map(Sample::summary).toList(),
+                Optional.of(chart(title)),
+                Optional.of(table()));
+    }
+
+    private String table() {
+        ResultTable<NodeEvent> table = new ResultTable<NodeEvent>().column("Event", event -> event);
+        for (String heading : distinct(Sample::heading)) {
+            table.column(
+                    heading,
+                    event ->
+                            find(event, sample -> sample.heading().equals(heading))
+                                    .map(Sample::counts)
+                                    .orElse("–"));
+        }
+        StringWriter text = new StringWriter();
+        table.printMarkdown(distinct(Sample::event), new PrintWriter(text));
+        return text.toString();
+    }
+
+    private BarGridChart chart(String title) {
+        return new BarGridChart(
+                title,
+                List.of(
+                        "Percentage of requests that failed or took over 300 ms,",
+                        "through the healthy nodes and through all nodes. Lower is better."),
+                distinct(sample -> new RowLabel("Event", sample.event().toString())),
+                SCOPES,
+                distinct(Sample::system).stream().map(this::panel).toList());
+    }
+
+    private Panel panel(SickSystem system) {
+        return new Panel(system.title, SCOPES.stream().map(scope -> bars(system, scope)).toList());
+    }
+
+    private List<Bar> bars(SickSystem system, String scope) {
+        Predicate<Sample> inColumn =
+                sample -> sample.system() == system && sample.scope().equals(scope);
+        Bar missing = new Bar(MeasuredValue.of(Double.NaN), "%", "–");
+        return distinct(Sample::event).stream()
+                .map(event -> find(event, inColumn).map(Sample::bar).orElse(missing))
+                .toList();
+    }
+
+    private Optional<Sample> find(NodeEvent event, Predicate<Sample> inColumn) {
+        return samples.stream()
+                .filter(sample -> sample.event() == event)
+                .filter(inColumn)
+                .findFirst();
+    }
+
+    private <T> List<T> distinct(Function<Sample, T> property) {
+        return samples.stream().map(property).distinct().toList();
+    }
+}

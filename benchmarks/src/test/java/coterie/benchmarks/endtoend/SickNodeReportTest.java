@@ -1,0 +1,40 @@
+package coterie.benchmarks.endtoend;
+
+import static coterie.benchmarks.endtoend.SickNodeReport.ALL_NODES;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.benchmarks.endtoend.SickNodeReport.Sample;
+import coterie.benchmarks.load.ClientOperation;
+import coterie.benchmarks.load.OperationStats;
+import coterie.benchmarks.load.ServerResponse;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class SickNodeReportTest {
+    @Test
+    void aRequestCountsAsFailedOrAsSlowButNotAsBoth() {
+        OperationStats stats = new OperationStats(false);
+        record(stats, 200, 299);
+        record(stats, 404, 1);
+        record(stats, 200, 301);
+        record(stats, 503, 1);
+        record(stats, 504, 7_000);
+        List<Sample> samples =
+                List.of(
+                        new Sample(NodeEvent.JOIN, SickSystem.COTERIE, ALL_NODES, 1, stats),
+                        new Sample(NodeEvent.CRASH, SickSystem.ETCD_LEADER, ALL_NODES, 1, stats));
+
+        ExperimentResult result = new SickNodeReport(samples).result("title", List.of());
+
+        assertThat(result.table().orElseThrow())
+                .contains("| join | 2 + 1 of 5 | – |", "| crash | – | 2 + 1 of 5 |");
+        assertThat(result.chart().orElseThrow().svg()).contains(">60<");
+    }
+
+    private static void record(OperationStats stats, int status, long millis) {
+        stats.recordResponse(
+                ClientOperation.read(0),
+                new ServerResponse(status, 0, null, null),
+                millis * 1_000_000);
+    }
+}
