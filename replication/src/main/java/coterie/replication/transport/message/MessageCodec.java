@@ -1,6 +1,7 @@
 package coterie.replication.transport.message;
 
 import coterie.replication.transport.message.NodeMessage.ClockMessage;
+import coterie.replication.transport.message.NodeMessage.HealthMessage;
 import coterie.replication.transport.message.RepairRequest.LeafVersions;
 import coterie.replication.transport.message.RepairRequest.RehashLeaves;
 import coterie.replication.transport.message.RepairRequest.TreeNode;

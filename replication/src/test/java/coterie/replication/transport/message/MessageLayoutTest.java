@@ -16,6 +16,7 @@ import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.transport.message.NodeMessage.ClockMessage;
+import coterie.replication.transport.message.NodeMessage.HealthMessage;
 import coterie.replication.transport.message.PeerRequest.ReadRange;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
