@@ -41,10 +41,22 @@ public final class Logging extends ContextAwareBase implements Configurator {
     /** The logger for administrative actions. It is independent of the log level. */
     public static final String AUDIT = "coterie.audit";
 
+    /** The logger for changes of leaders, members, rings, leases and hints. */
+    public static final String CLUSTER = "coterie.cluster";
+
+    /** The key of the diagnostic context that names the node which wrote a line. */
+    public static final String NODE_KEY = "node";
+
+    /** Unlike the diagnostic context, it passes to all threads that a node starts. */
+    private static final ThreadLocal<@Nullable String> NODE = new InheritableThreadLocal<>();
+
     private static final int AUDIT_RETENTION_DAYS = 400;
 
     /** The maximum wait for a blocked log output. */
     public static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
+
+    /** Short, because the other event loops keep running after an invariant was violated. */
+    private static final Duration FATAL_FLUSH_TIMEOUT = Duration.ofSeconds(1);
 
     private static final List<BackgroundAppender> BACKGROUND_APPENDERS =
             new CopyOnWriteArrayList<>();
@@ -81,42 +93,56 @@ public final class Logging extends ContextAwareBase implements Configurator {
         // OpenTelemetry logs through java.util.logging, which would print its own format.
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
-        if (hasConfigurationFile()) {
-            return;
-        }
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
-        setLevel(settings.level());
-        if (settings.isJson()) {
-            useJson();
+        if (!hasConfigurationFile()) {
+            setLevel(settings.level());
+            if (settings.isJson()) {
+                useJson();
+            }
+            Path audit = settings.auditFile();
+            if (audit != null) {
+                context.getLogger(AUDIT)
+                        .addAppender(dailyRollingFile(context, audit, settings.isJson()));
+            }
         }
-        Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
-        if (root.getAppender("stderr") instanceof OutputStreamAppender<ILoggingEvent> direct) {
-            root.addAppender(inBackground(direct, context));
-            root.detachAppender(direct);
-        }
-        Path audit = settings.auditFile();
-        if (audit != null) {
-            context.getLogger(AUDIT)
-                    .addAppender(
-                            inBackground(
-                                    dailyRollingFile(context, audit, settings.isJson()), context));
-        }
+        BACKGROUND_APPENDERS.addAll(BackgroundAppender.wrapAll(context, hasConfigurationFile()));
+        // The default handler writes to standard error, so a thread that is awaited might never
+        // end.
+        Thread.setDefaultUncaughtExceptionHandler((thread, error) ->
+                logFatal("the thread " + thread.getName() + " has failed", error));
     }
 
-    private static Appender<ILoggingEvent> inBackground(
-            Appender<ILoggingEvent> target, LoggerContext context) {
-        BackgroundAppender appender = BackgroundAppender.wrap(target, context);
-        BACKGROUND_APPENDERS.add(appender);
-        return appender;
+    /** Logs an error that may end the process, and waits briefly until it is written. */
+    public static void logFatal(String message, Throwable error) {
+        LoggerFactory.getLogger(Logging.class).error(message, error);
+        whenFlushed(FATAL_FLUSH_TIMEOUT).join();
+    }
+
+    /**
+     * Names the node in the lines of this thread, and of the threads that it creates from now on.
+     */
+    public static void setNodeOfThread(@Nullable String node) {
+        NODE.set(node);
+    }
+
+    static @Nullable String nodeOfThread() {
+        return NODE.get();
+    }
+
+    /** The number of lines that this process has dropped, summed over its outputs. */
+    public static long droppedLines() {
+        return BACKGROUND_APPENDERS.stream().mapToLong(BackgroundAppender::droppedLines).sum();
     }
 
     /** Completes once all that was logged until now is written, or after the timeout. */
     public static CompletableFuture<@Nullable Void> whenFlushed(Duration timeout) {
         return CompletableFuture.allOf(
-                        BACKGROUND_APPENDERS.stream()
-                                .map(BackgroundAppender::whenFlushed)
-                                .toArray(CompletableFuture<?>[]::new))
-                .completeOnTimeout(null, timeout.toNanos(), TimeUnit.NANOSECONDS);
+                BACKGROUND_APPENDERS.stream()
+                        .map(BackgroundAppender::whenFlushed)
+                        .map(flush ->
+                                flush.completeOnTimeout(
+                                        null, timeout.toNanos(), TimeUnit.NANOSECONDS))
+                        .toArray(CompletableFuture<?>[]::new));
     }
 
     /** Waits until all that was logged is written, but at most for {@link #FLUSH_TIMEOUT}. */

@@ -37,9 +37,10 @@ class BackgroundAppenderTest {
         context.setMDCAdapter(new LogbackMDCAdapter());
         BlockedOutput output = new BlockedOutput();
         output.start();
-        BackgroundAppender appender = BackgroundAppender.wrap(output, context);
         Logger log = context.getLogger(Logger.ROOT_LOGGER_NAME);
-        log.addAppender(appender);
+        log.addAppender(output);
+        BackgroundAppender appender = BackgroundAppender.wrapAll(context, false).getFirst();
+        assertThat(BackgroundAppender.wrapAll(context, false)).isEmpty();
         log.info("first");
         output.blocked.join();
 
@@ -47,9 +48,17 @@ class BackgroundAppenderTest {
             log.info("info");
         }
         context.getLogger(Logging.AUDIT).info("audit");
+        context.getLogger(Logging.CLUSTER).info("cluster");
         for (int i = 0; i < RESERVED_LINES; i++) {
             log.warn("warning");
         }
+        for (int i = 0; i < BackgroundAppender.ERROR_LINES; i++) {
+            log.error("error");
+        }
+        int dropped = RESERVED_LINES + BackgroundAppender.ERROR_LINES + 2;
+        assertThat(appender.droppedLines()).isEqualTo(dropped);
+        // A caller that stops waiting does not affect the next one.
+        appender.whenFlushed().complete(null);
         var flushed = appender.whenFlushed();
         assertThat(flushed).isNotDone();
         output.released.complete(true);
@@ -59,9 +68,9 @@ class BackgroundAppenderTest {
                 .hasSize(MAX_QUEUED_LINES + 2)
                 .containsOnlyOnce(
                         "audit",
-                        (RESERVED_LINES + 1)
-                                + " log lines were dropped because the output was too slow")
-                .endsWith("warning");
+                        "cluster",
+                        dropped + " log lines were dropped because the output was too slow")
+                .endsWith("error");
         appender.stop();
     }
 }

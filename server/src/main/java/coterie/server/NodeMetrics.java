@@ -4,6 +4,7 @@ import coterie.replication.Node;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.EventListener;
 import coterie.replication.transport.PeerTransport;
+import coterie.telemetry.Logging;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -130,6 +131,11 @@ final class NodeMetrics implements EventListener {
      * @return must be closed with the node, because the JVM retains garbage collection listeners
      */
     static JvmGcMetrics registerJvm(MeterRegistry registry) {
+        new Meters(registry)
+                .counter(
+                        "coterie.log.dropped.lines",
+                        "Log and audit lines dropped because their output was too slow",
+                        Logging::droppedLines);
         JvmGcMetrics gcMetrics = new JvmGcMetrics();
         gcMetrics.bindTo(registry);
         new JvmMemoryMetrics().bindTo(registry);

@@ -4,6 +4,7 @@ import coterie.config.NodeIdentity;
 import coterie.config.Settings;
 import coterie.replication.transport.SimulatedNetwork;
 import coterie.ring.NodeId;
+import coterie.telemetry.Logging;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadFactory;
@@ -49,11 +50,16 @@ public final class Supervisor {
     static Supervisor start(
             NodeIdentity identity, Settings settings, HostContext host, SimulatedNetwork network)
             throws StartException {
-        // The port is picked here, so that a restart keeps it.
-        Supervisor supervisor =
-                new Supervisor(EphemeralPort.assign(identity), settings, host, network);
-        THREADS.newThread(supervisor::supervise).start();
-        return supervisor;
+        Logging.setNodeOfThread(identity.id().value());
+        try {
+            // The port is picked here, so that a restart keeps it.
+            Supervisor supervisor =
+                    new Supervisor(EphemeralPort.assign(identity), settings, host, network);
+            THREADS.newThread(supervisor::supervise).start();
+            return supervisor;
+        } finally {
+            Logging.setNodeOfThread(null);
+        }
     }
 
     private void supervise() {

@@ -154,9 +154,8 @@ public final class DevCommand implements Subcommand {
     }
 
     private static void fail(String message, NodeRuntime.ShutdownHook shutdown) {
-        System.err.println("coterie: " + message);
         shutdown.setStatus(ExitStatus.FAILED);
-        shutdown.request();
+        shutdown.requestAfter(() -> System.err.println("coterie: " + message));
     }
 
     private void validateSize() {

@@ -6,12 +6,12 @@ import coterie.config.Setting;
 import coterie.server.HostContext;
 import coterie.telemetry.Logging;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
@@ -19,8 +19,6 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 
 /** Process set-up shared by the commands that run nodes: flags for settings, and shutdown. */
 public final class NodeRuntime {
-
-    private static final Duration FATAL_FLUSH_TIMEOUT = Duration.ofSeconds(1);
 
     private NodeRuntime() {}
 
@@ -70,14 +68,7 @@ public final class NodeRuntime {
                 Math.max(1, Runtime.getRuntime().availableProcessors() - 1),
                 BuildVersion.current(),
                 error -> {
-                    System.getLogger(NodeRuntime.class.getName())
-                            .log(
-                                    System.Logger.Level.ERROR,
-                                    "an invariant was violated; the process exits",
-                                    error);
-                    // Wait only briefly for the log to be flushed, because the other event loops
-                    // are still running.
-                    Logging.whenFlushed(FATAL_FLUSH_TIMEOUT).join();
+                    Logging.logFatal("an invariant was violated; the process exits", error);
                     Runtime.getRuntime().halt(ExitStatus.FAILED.code());
                 });
     }
@@ -129,6 +120,18 @@ public final class NodeRuntime {
         /** Requests the shutdown, which makes {@link #await} return. */
         void request() {
             requested.countDown();
+        }
+
+        /**
+         * Prints the reason, and then requests the shutdown. Neither the caller nor the shutdown
+         * depends on a reader of the output.
+         */
+        void requestAfter(Runnable printReason) {
+            var _ =
+                    Logging.whenFlushed(Logging.FLUSH_TIMEOUT)
+                            .thenRunAsync(printReason, Thread.ofPlatform().daemon()::start)
+                            .orTimeout(2 * Logging.FLUSH_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                            .whenComplete((_, _) -> request());
         }
 
         void await() throws InterruptedException {

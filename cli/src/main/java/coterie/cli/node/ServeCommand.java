@@ -10,8 +10,6 @@ import coterie.server.StartException;
 import coterie.server.Supervisor;
 import coterie.telemetry.Logging;
 import java.io.IOException;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -81,11 +79,7 @@ public final class ServeCommand implements Subcommand {
                     case REMOVED -> ExitStatus.REMOVED_FROM_CLUSTER;
                     case BOOTSTRAPPED_AGAIN, DUPLICATE_PROCESS, CORRUPT_SHARD -> ExitStatus.FAILED;
                 });
-        var _ =
-                CompletableFuture.runAsync(
-                                () -> announce(notice), Thread.ofPlatform().daemon()::start)
-                        .orTimeout(2 * Logging.FLUSH_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                        .whenComplete((_, _) -> shutdown.request());
+        shutdown.requestAfter(() -> announce(notice));
     }
 
     private void announce(RemovalNotice notice) {
@@ -97,7 +91,6 @@ public final class ServeCommand implements Subcommand {
                                     : Level.ERROR)
                     .log(notice.message());
         } else {
-            Logging.flush();
             System.err.println("coterie: " + notice.message());
         }
     }
