@@ -241,7 +241,7 @@ class DocumentationExamplesTest {
                     step.toString(), () -> step.matchesOutput(read(devOutput).substring(before)));
         } else if (step.command().startsWith("./coterie serve ")) {
             Path output = dir.resolve("serve.txt");
-            start(step.command(), output);
+            start("2>serve-log.txt " + step.command(), output);
             PartitionableCluster.await(step.toString(), () -> step.matchesOutput(read(output)));
         } else if (step.command().equals("./coterie status")) {
             // The status changes asynchronously, so poll until it matches.

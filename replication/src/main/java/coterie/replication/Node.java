@@ -78,6 +78,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     private final PeerListener peerListener;
     private volatile View view;
     private volatile Epoch adoptedEpoch;
+    private volatile Consumer<NodeId> memberListener = _ -> {};
 
     /** The cluster metadata, and the topology that requests derive from it. */
     private record View(ClusterMetadata metadata, Topology topology) {
@@ -180,6 +181,13 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     public PeerListener peerListener() {
         return peerListener;
+    }
+
+    /**
+     * The listener receives each member whose reachability or health changed, on the first shard.
+     */
+    public void setMemberListener(Consumer<NodeId> listener) {
+        memberListener = listener;
     }
 
     public NodeRepair repair() {
@@ -426,6 +434,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     /** Called on the first shard. A member that disconnects counts as healthy again. */
     void onHealthChanged(NodeId member, Health health) {
+        memberListener.accept(member);
         if (health == Health.HEALTHY && !member.equals(self) && isReachable(member)) {
             shards.postToAll(shard -> shard.onMemberReachable(member));
         }
@@ -438,6 +447,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     /** A member that becomes reachable again is sent its hints immediately. */
     void onReachabilityChanged(NodeId member, boolean isReachable) {
+        memberListener.accept(member);
         shards.postToComponent(ringController, RingController::onReachabilityChanged);
         if (isReachable) {
             shards.postToAll(shard -> shard.onMemberReachable(member));

@@ -26,6 +26,7 @@ import coterie.replication.transport.SimulatedNetwork;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.server.dynamodb.DynamoEndpoint;
+import coterie.server.timeline.Timeline;
 import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
 import coterie.storage.lmdb.LockedDirectory;
@@ -76,6 +77,7 @@ public final class Server {
     private final JvmGcMetrics gcMetrics;
     private final ReadinessGate gate = new ReadinessGate("the node is starting");
     private final Readiness readiness;
+    private final Timeline timeline;
     private final CorruptionWatcher corruptionWatcher;
     private final boolean isFirstStart;
     private final NodeSecurity security;
@@ -129,6 +131,7 @@ public final class Server {
         this.interceptor = host.interceptor();
         List<ShardDependencies> shards = createShardDependencies(registry);
         this.node = createNode(shards);
+        this.timeline = new Timeline(node, shards, bootstrap.isBootstrapping());
         this.dynamoDb = createDynamoDb(shards);
         this.diskRegistry = metadataService.diskRegistry(settings.strongReplicaCount());
         this.joinHandler = new JoinHandler(clusterId, node, node, metadataService::readSnapshot);
@@ -219,6 +222,11 @@ public final class Server {
         try {
             bootstrap =
                     Bootstrap.of(resolvedIdentity, settings, directory, security.authenticator());
+            Timeline.logStart(
+                    identity.id(),
+                    host.version(),
+                    identity.dataDirectory(),
+                    bootstrap.isFirstStart());
             storage = LmdbStorage.open(directory, bootstrap, resolvedIdentity, settings, host);
         } catch (StartException | RuntimeException e) {
             LmdbStorage.unlock(directory);
@@ -245,6 +253,7 @@ public final class Server {
     }
 
     private void bind() throws StartException {
+        timeline.start(metadataService.metadataLog());
         // Must precede any peer message, because a peer may report
         // that this directory is an old copy.
         node.loadDiskId(diskRegistry);
@@ -355,7 +364,11 @@ public final class Server {
 
     /** Like {@link #awaitReady()}, but never treats the given running members as absent. */
     boolean awaitReady(Set<NodeId> running) throws InterruptedException {
-        return readiness.await(running, corruptionWatcher::delaysReadiness);
+        boolean isReady = readiness.await(running, corruptionWatcher::delaysReadiness);
+        if (isReady) {
+            timeline.onReady();
+        }
+        return isReady;
     }
 
     /** See {@link PeerTransport#simulate}. */
@@ -407,6 +420,7 @@ public final class Server {
 
     /** Like {@link #stop()}, but the given shards are empty at the next start. */
     boolean stop(List<Integer> shardsToSetAside) throws InterruptedException {
+        timeline.onStopping();
         CountDownLatch drained = new CountDownLatch(1);
         node.beginStop(drained::countDown);
         awaitHandover(drained);
@@ -419,7 +433,9 @@ public final class Server {
         runHistory.abandon();
         purgeWatermark.abandon();
         try {
-            return stores.close(LifecycleSteps.TIMEOUT, shardsToSetAside);
+            boolean isClean = stores.close(LifecycleSteps.TIMEOUT, shardsToSetAside);
+            timeline.onStopped(isClean);
+            return isClean;
         } finally {
             stopThreads();
         }

@@ -93,8 +93,30 @@ class BlockingCallsTest {
         assertThat(node.exitValue()).isZero();
     }
 
-    private Process nodeWithFullPipe() throws IOException {
+    @Test
+    void aLogbackFileDoesNotMakeLoggingBlock() throws Exception {
+        Path file =
+                Files.writeString(
+                        directory.resolve("logback.xml"),
+                        """
+                        <configuration>
+                          <appender name="err" class="ch.qos.logback.core.ConsoleAppender">
+                            <target>System.err</target>
+                            <encoder><pattern>%file %msg%n</pattern></encoder>
+                          </appender>
+                          <logger name="coterie" level="debug"><appender-ref ref="err"/></logger>
+                        </configuration>
+                        """);
+
+        Process node = nodeWithFullPipe("-Dlogback.configurationFile=" + file);
+
+        node.toHandle().destroy();
+        assertThat(node.errorReader(UTF_8).lines()).contains("Timeline.java n1 has stopped");
+    }
+
+    private Process nodeWithFullPipe(String... javaOptions) throws IOException {
         List<String> command = new ArrayList<>(ArchivedClasses.javaCommand());
+        command.addAll(List.of(javaOptions));
         command.addAll(
                 List.of(
                         "coterie.cli.Main",

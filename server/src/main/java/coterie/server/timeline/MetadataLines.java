@@ -1,0 +1,112 @@
+package coterie.server.timeline;
+
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.ring.Epoch;
+import coterie.ring.Member;
+import coterie.ring.Membership;
+import coterie.ring.PendingRingChange;
+import coterie.ring.RingChange;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * Describes the difference between two versions of the cluster metadata. They need not be
+ * consecutive, because a node that catches up skips versions.
+ */
+final class MetadataLines {
+
+    private MetadataLines() {}
+
+    static List<String> between(ClusterMetadata before, ClusterMetadata after) {
+        List<String> lines = new ArrayList<>();
+        Membership from = before.membership();
+        Membership to = after.membership();
+        if (!from.epoch().equals(to.epoch())) {
+            lines.add(ring(from, to));
+        }
+        if (!from.pendingDrops().isEmpty() && to.pendingDrops().isEmpty()) {
+            lines.add("all members have dropped the partitions that they no longer replicate");
+        }
+        Epoch lossAcceptedAt = after.strong().lossAcceptedAt();
+        if (lossAcceptedAt != null && !lossAcceptedAt.equals(before.strong().lossAcceptedAt())) {
+            lines.add("a loss of strong keys was accepted at ring epoch " + lossAcceptedAt);
+        }
+        if (before.version() != after.version()) {
+            lines.add("the upgrade to cluster version " + name(after.version()) + " is final");
+        }
+        return lines;
+    }
+
+    static String summary(ClusterMetadata metadata) {
+        Membership membership = metadata.membership();
+        PendingRingChange pending = membership.pendingChange();
+        return "cluster version %s, ring epoch %s, members %s%s"
+                .formatted(
+                        name(metadata.version()),
+                        membership.epoch(),
+                        membership.states().keySet(),
+                        pending == null ? "" : "; " + step(pending));
+    }
+
+    private static String name(ClusterVersion version) {
+        return version.name().substring(1).replace('_', '.');
+    }
+
+    private static String ring(Membership from, Membership to) {
+        List<String> facts = new ArrayList<>();
+        PendingRingChange previous = from.pendingChange();
+        PendingRingChange pending = to.pendingChange();
+        boolean isNext = from.epoch().next().equals(to.epoch());
+        if (!isNext) {
+            facts.add("caught up from epoch " + from.epoch());
+        }
+        if (isNext && previous != null && pending == null) {
+            boolean isComplete = previous.step() == PendingRingChange.Step.SWITCH;
+            facts.add(name(previous.change()) + (isComplete ? " is complete" : " is cancelled"));
+        } else {
+            to.ring().members().stream()
+                    .filter(member -> !from.ring().members().contains(member))
+                    .forEach(member -> facts.add(member.id() + " now has " + place(member)));
+            to.formerMembers().stream()
+                    .filter(member -> !from.formerMembers().contains(member))
+                    .forEach(member -> facts.add(member + " is no longer a member"));
+        }
+        facts.add(pending == null ? "the members are " + to.states().keySet() : step(pending));
+        return "ring epoch " + to.epoch() + ": " + String.join("; ", facts);
+    }
+
+    private static String step(PendingRingChange pending) {
+        return name(pending.change())
+                + switch (pending.step()) {
+                    case BEGIN -> pending.isCancelled() ? " is being rolled back" : " has begun";
+                    case SWITCH -> " has switched reads to the new ring";
+                };
+    }
+
+    private static String name(RingChange change) {
+        String subjects =
+                change.parts().stream()
+                        .map(MetadataLines::subject)
+                        .collect(Collectors.joining(", "));
+        return switch (change.parts().getFirst()) {
+            case RingChange.Join _ -> "the join of " + subjects;
+            case RingChange.Leave _ -> "the departure of " + subjects;
+            case RingChange.Remove _ -> "the removal of " + subjects;
+            case RingChange.Replace replace ->
+                    "the replacement of " + replace.replaced() + " by " + replace.subject();
+            case RingChange.Reshape _, RingChange.Several _ -> "the change of " + subjects;
+        };
+    }
+
+    private static String subject(RingChange part) {
+        Member member = part.newMember();
+        return part.subject() + (member == null ? "" : " (" + place(member) + ")");
+    }
+
+    private static String place(Member member) {
+        return "weight %s, zone %s, region %s"
+                .formatted(member.weight(), member.zone(), member.region());
+    }
+}
