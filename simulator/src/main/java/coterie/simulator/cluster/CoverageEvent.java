@@ -17,6 +17,7 @@ public enum CoverageEvent {
     PARTITION_DURING_REPAIR,
     /** A node crashed while it stored hints. */
     CRASHED_WITH_HINTS,
+    DISK_HUNG,
     DISK_LOST,
     /** A disk was lost, with hints on it. */
     HINTS_LOST_WITH_DISK,

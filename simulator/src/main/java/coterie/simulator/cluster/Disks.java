@@ -14,6 +14,7 @@ import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.PendingRepairCodec;
 import coterie.storage.codec.RecordCodec;
+import coterie.storage.testkit.SimulatedDevice;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.version.Dot;
 import java.nio.ByteBuffer;
@@ -40,6 +41,10 @@ final class Disks {
 
     SimulatedDisk disk(int shard) {
         return disks.get(shard);
+    }
+
+    List<SimulatedDevice> devices() {
+        return disks.stream().map(SimulatedDisk::device).toList();
     }
 
     int shardCount() {

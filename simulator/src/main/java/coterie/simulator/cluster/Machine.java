@@ -15,7 +15,6 @@ import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.testkit.SimulatedShard;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +37,6 @@ final class Machine {
     private final SimulatedCluster cluster;
     private final NodeId id;
     private final Disks disks;
-    private final long[] extraSyncNanos;
     private final SplittableRandom random;
     private final ClockDrift clock;
     private final Map<TreeQuery, TreeView> lastTreeViews = new HashMap<>();
@@ -77,7 +75,6 @@ final class Machine {
         this.id = id;
         this.random = random;
         this.clock = clock;
-        this.extraSyncNanos = new long[shards];
         this.disks = new Disks(cluster.partitioner(), shards);
     }
 
@@ -237,11 +234,7 @@ final class Machine {
                                                 .after(nanos, name, () -> owner.runIfAlive(task)),
                                 cluster.scheduler()::now,
                                 this::wallMillis,
-                                () ->
-                                        extraSyncNanos[shard]
-                                                + cluster.scenario()
-                                                        .latency()
-                                                        .syncNanos(engineRandom),
+                                () -> cluster.scenario().latency().syncNanos(engineRandom),
                                 fault == PlantedFault.KEEPS_INCARNATION
                                         ? constantRandom(shard)
                                         : engineRandom));
@@ -386,14 +379,20 @@ final class Machine {
     }
 
     void clearDiskFaults() {
-        Arrays.fill(extraSyncNanos, 0);
         disks.clearFaults();
     }
 
     /** Adds this delay to every sync of the shard's disk. */
     void slowDownDisk(int shard, long nanos) {
         cluster.scheduler().trace("slow disk", id + " " + shard + " " + nanos);
-        extraSyncNanos[shard] = nanos;
+        disks.disk(shard).device().slowDown(nanos);
+    }
+
+    /** Blocks every sync of the shard's disk. The first shard's disk also holds the state files. */
+    void hangDisk(int shard) {
+        cluster.scheduler().trace("hung disk", id + " " + shard);
+        cluster.recordCoverage(CoverageEvent.DISK_HUNG);
+        disks.disk(shard).device().hang();
     }
 
     /** Uses up the free space of the shard's disk, and optionally its reserve. */
@@ -464,8 +463,8 @@ final class Machine {
         return clock;
     }
 
-    long extraSyncNanos(int shard) {
-        return extraSyncNanos[shard];
+    boolean isStopping() {
+        return stopping;
     }
 
     NodeId id() {

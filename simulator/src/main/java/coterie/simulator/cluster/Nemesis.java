@@ -10,6 +10,7 @@ import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 
 /** Injects one random failure after another until it is stopped. */
 final class Nemesis {
@@ -176,9 +177,11 @@ final class Nemesis {
 
     private void injectDiskFault(Machine machine) {
         int shard = random.nextInt(machine.shardCount());
-        switch (random.nextInt(4)) {
+        switch (random.nextInt(6)) {
             case 0, 1 -> machine.slowDownDisk(shard, random.nextLong(LONGEST_SYNC_NANOS));
             case 2 -> machine.fillDisk(shard, random.nextBoolean());
+            case 3 -> machine.hangDisk(shard);
+            case 4 -> IntStream.range(0, machine.shardCount()).forEach(machine::hangDisk);
             default -> machine.failNextCommit(shard, random.nextBoolean());
         }
         long durationNanos = random.nextLong(1, LONGEST_FAULT_NANOS);

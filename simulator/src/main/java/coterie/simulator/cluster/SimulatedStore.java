@@ -1,6 +1,7 @@
 package coterie.simulator.cluster;
 
 import coterie.replication.shard.StateStore;
+import coterie.storage.testkit.SimulatedDevice;
 import java.util.SplittableRandom;
 
 /** A process's {@link StateStore} on a {@link StateDisk}. Each save takes virtual time. */
@@ -34,15 +35,21 @@ final class SimulatedStore implements StateStore {
     @Override
     public void save(byte[] state, Runnable onDurable) {
         disk.beginSave(state);
-        long nanos =
-                cluster.scenario().latency().syncNanos(random)
-                        + process.machine().extraSyncNanos(0);
+        sync(onDurable);
+    }
+
+    /** Like the real store, it retries until a failed disk recovers. */
+    private void sync(Runnable onDurable) {
+        SimulatedDevice device = process.machine().disks().disk(0).device();
+        long nanos = cluster.scenario().latency().syncNanos(random) + device.extraSyncNanos();
         cluster.scheduler()
                 .after(
                         nanos,
                         process.self() + " saves " + description,
                         () -> {
-                            if (process.isAlive()) {
+                            if (device.isHung() || device.hasFailed()) {
+                                device.onRecovery(() -> sync(onDurable));
+                            } else if (process.isAlive()) {
                                 disk.completeSave();
                                 mailbox.post(onDurable);
                             }

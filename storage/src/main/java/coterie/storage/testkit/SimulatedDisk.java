@@ -63,7 +63,8 @@ public final class SimulatedDisk {
     private final Set<RowId> rowsWithRepeatedValue = new HashSet<>();
 
     private final SimulatedSpace space = new SimulatedSpace();
-    private final SimulatedLog log = new SimulatedLog(space, this::onLogged);
+    private final SimulatedDevice device = new SimulatedDevice();
+    private final SimulatedLog log = new SimulatedLog(space, device, this::onLogged);
     private final Deque<UndoEntry> undoLog = new ArrayDeque<>();
     private long lastEntryNumber;
     private @Nullable ShardState state;
@@ -112,9 +113,14 @@ public final class SimulatedDisk {
         space.fill(includingReserve);
     }
 
-    /** Frees the disk space, and stops failing log writes. */
+    public SimulatedDevice device() {
+        return device;
+    }
+
+    /** Frees the disk space, and makes all writes succeed at their normal speed. */
     public void clearFaults() {
         space.clearFaults();
+        device.clearFaults();
         log.failWrites(0, false, () -> {});
     }
 

@@ -22,6 +22,7 @@ public final class SimulatedLog implements SegmentStore {
     }
 
     private final SimulatedSpace space;
+    private final SimulatedDevice device;
     private final EntryListener listener;
     private final SortedMap<Integer, SimulatedSegment> segments = new TreeMap<>();
     private int failingWrites;
@@ -35,8 +36,9 @@ public final class SimulatedLog implements SegmentStore {
     /** A power loss may undo the mark's last write. */
     private byte[] durableMark = {};
 
-    SimulatedLog(SimulatedSpace space, EntryListener listener) {
+    SimulatedLog(SimulatedSpace space, SimulatedDevice device, EntryListener listener) {
         this.space = space;
+        this.device = device;
         this.listener = listener;
     }
 
@@ -124,7 +126,7 @@ public final class SimulatedLog implements SegmentStore {
             hasCrashed = true;
             return isTornWrite ? random.nextInt(sectors + 1) : 0;
         }
-        return failingWrites > 0 && !failedWritesReachDisk ? 0 : sectors;
+        return device.hasFailed() || (failingWrites > 0 && !failedWritesReachDisk) ? 0 : sectors;
     }
 
     /**
@@ -138,6 +140,9 @@ public final class SimulatedLog implements SegmentStore {
         }
         if (crashRandom != null) {
             throw new IOException("simulated crash during a write");
+        }
+        if (device.hasFailed()) {
+            throw new IOException("simulated disk failure");
         }
         if (failingWrites > 0) {
             failingWrites--;

@@ -133,6 +133,19 @@ public final class SimulatedShard implements EngineRuntime {
                         });
     }
 
+    private void afterSync(Runnable task) {
+        long nanos = environment.syncNanos().getAsLong() + disk.device().extraSyncNanos();
+        schedule(
+                nanos,
+                () -> {
+                    if (disk.device().isHung()) {
+                        disk.device().onRecovery(() -> afterSync(task));
+                    } else {
+                        task.run();
+                    }
+                });
+    }
+
     @Override
     public void wakeWriter() {
         isWakeRequested = true;
@@ -142,17 +155,17 @@ public final class SimulatedShard implements EngineRuntime {
         }
     }
 
-    /**
-     * Propagates I/O errors. Simulated disks never fail permanently, so an error that stops a shard
-     * is a bug in the engine.
-     */
+    /** An I/O error that stops a shard is a bug in the engine, unless the device has failed. */
     private void runUnchecked(EngineRuntime.DiskTask work) {
         try {
             work.run();
         } catch (CorruptShardException e) {
             stopAsCorrupt(e);
         } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            if (!disk.device().hasFailed()) {
+                throw new UncheckedIOException(e);
+            }
+            stop(e);
         }
     }
 
@@ -161,8 +174,12 @@ public final class SimulatedShard implements EngineRuntime {
         if (!disk.isDamaged()) {
             throw corruption;
         }
-        finished = true;
-        engine.writer().stop(corruption);
+        stop(corruption);
+    }
+
+    private void stop(Exception cause) {
+        engine.writer().stop(cause);
+        onFinished();
     }
 
     private void runWriterIteration() {
@@ -175,7 +192,7 @@ public final class SimulatedShard implements EngineRuntime {
                 // sees each write before it can reach the disk.
                 post(() -> {
                     syncing = true;
-                    schedule(environment.syncNanos().getAsLong(), this::sync);
+                    afterSync(this::sync);
                 });
             } else {
                 finishIteration();
@@ -211,6 +228,10 @@ public final class SimulatedShard implements EngineRuntime {
 
     private void finish() throws IOException {
         engine.writer().finish();
+        onFinished();
+    }
+
+    private void onFinished() {
         finished = true;
         Runnable callback = onClosed;
         if (callback != null) {
@@ -274,7 +295,7 @@ public final class SimulatedShard implements EngineRuntime {
     public Commit startCommit(DiskTask work) {
         PendingCommit commit = new PendingCommit(work);
         pendingCommit = commit;
-        schedule(environment.syncNanos().getAsLong(), commit::run);
+        afterSync(commit::run);
         return commit;
     }
 
