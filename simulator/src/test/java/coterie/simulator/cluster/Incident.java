@@ -1,0 +1,35 @@
+package coterie.simulator.cluster;
+
+/** What happens to one node during a {@link SickNodeCheck}. */
+enum Incident {
+    SLOW_DISK,
+    HUNG_DISK,
+    /** Ends with a restart, because a stopped shard does not reopen. */
+    FAILED_DISK,
+    FREEZE,
+    /** The process is frozen for half of every second. */
+    STUTTER,
+    CRASH,
+    RESTART,
+    /** Another node joins. */
+    JOIN,
+    LEAVE,
+    JOIN_WITH_FAILED_DISK,
+    /** No node is worse than the others, so none may be excluded. */
+    ALL_DISKS_SLOW;
+
+    /** Whether the node must also serve the clients that connect to it. */
+    boolean keepsNodeServing() {
+        return switch (this) {
+            case SLOW_DISK,
+                    HUNG_DISK,
+                    FAILED_DISK,
+                    RESTART,
+                    JOIN,
+                    JOIN_WITH_FAILED_DISK,
+                    ALL_DISKS_SLOW ->
+                    true;
+            case FREEZE, STUTTER, CRASH, LEAVE -> false;
+        };
+    }
+}

@@ -1,0 +1,232 @@
+package coterie.simulator.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.replication.Node;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.KeyWrite;
+import coterie.replication.api.ListOutcome;
+import coterie.replication.api.ListRequest;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.RangeOutcome;
+import coterie.replication.api.RangeRequest;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.StrongKeys;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.strong.register.Condition;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.KeyRange;
+import coterie.storage.map.MapEntry;
+import coterie.storage.map.MapUpdate;
+import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends every type of request at a fixed rate, without retries, and records what each took. It does
+ * not wait for responses, so a stall delays as many requests as it would in production.
+ */
+final class SteadyLoad {
+
+    static final long TIMEOUT_NANOS = 5_000 * Scenario.MILLIS;
+
+    private static final long INTERVAL_NANOS = 1_000 * Scenario.MILLIS / 480;
+
+    /** Few enough that reads often meet a replica that has missed a write. */
+    private static final int KEYS = 300;
+
+    private static final int PAGE_KEYS = 5;
+    private static final String BUCKET = "load";
+    private static final Content VALUE = NamedValues.create("value", 0);
+    private static final List<Type> TYPES = List.of(Type.values());
+    private static final List<Quorum.Kind> KINDS =
+            List.of(Quorum.Kind.SLOPPY, Quorum.Kind.STRICT, Quorum.Kind.SESSION);
+
+    enum Type {
+        GET,
+        PUT,
+        DELETE,
+        MAP_ADD,
+        MAP_REMOVE,
+        LIST,
+        RANGE,
+        STRONG_GET,
+        STRONG_PUT,
+        STRONG_PUT_WITH_ID,
+        STRONG_DELETE,
+        STRONG_LIST,
+        STRONG_RANGE;
+
+        /** Whether a second coordinator could apply the request a second time. */
+        boolean isUnsafeToResend() {
+            return switch (this) {
+                case PUT, DELETE, MAP_ADD, MAP_REMOVE, STRONG_PUT, STRONG_DELETE -> true;
+                case GET, LIST, RANGE, STRONG_GET, STRONG_PUT_WITH_ID, STRONG_LIST, STRONG_RANGE ->
+                        false;
+            };
+        }
+    }
+
+    /**
+     * @param kind has no effect on strong keys
+     */
+    record Request(Type type, Quorum.Kind kind, Key key, NodeId through, long sentNanos) {}
+
+    /**
+     * @param outcome null if there was no response
+     */
+    record Sample(Request request, long endedNanos, @Nullable Object outcome) {
+
+        long latencyNanos() {
+            return endedNanos - request.sentNanos();
+        }
+
+        boolean hasSucceeded() {
+            return switch (outcome) {
+                case WriteOutcome.Written written -> !written.isPartial();
+                case ListOutcome.Listed listed -> !listed.isPartial();
+                case RangeOutcome.Page page -> !page.coverage().isPartial();
+                case ReadOutcome.Read _,
+                        StrongOutcome.Found _,
+                        StrongOutcome.Absent _,
+                        StrongOutcome.Changed _ ->
+                        true;
+                case null, default -> false;
+            };
+        }
+    }
+
+    private final SimulatedCluster cluster;
+    private final SplittableRandom random;
+    private final Supplier<List<SimulatedProcess>> readyProcesses;
+    private final List<Sample> samples = new ArrayList<>();
+    private boolean isStopped;
+
+    SteadyLoad(
+            SimulatedCluster cluster,
+            SplittableRandom random,
+            Supplier<List<SimulatedProcess>> readyProcesses) {
+        this.cluster = cluster;
+        this.random = random;
+        this.readyProcesses = readyProcesses;
+    }
+
+    void start() {
+        cluster.scheduler()
+                .after(
+                        INTERVAL_NANOS,
+                        "steady load",
+                        () -> {
+                            if (!isStopped) {
+                                sendNext();
+                                start();
+                            }
+                        });
+    }
+
+    /**
+     * Stops sending, waits until every request has timed out at the latest, and returns them all.
+     */
+    List<Sample> finish() {
+        isStopped = true;
+        cluster.scheduler().time().advanceNanos(TIMEOUT_NANOS);
+        return samples;
+    }
+
+    private void sendNext() {
+        Node node = pick(readyProcesses.get()).node();
+        Type type = pick(TYPES);
+        String prefix = type == Type.MAP_ADD || type == Type.MAP_REMOVE ? "m" : "k";
+        Key key = Key.of(BUCKET, (prefix + random.nextInt(KEYS)).getBytes(UTF_8));
+        Request request =
+                new Request(type, pick(KINDS), key, node.self(), cluster.scheduler().now());
+        int index = samples.size();
+        samples.add(new Sample(request, request.sentNanos() + TIMEOUT_NANOS, null));
+        send(
+                node,
+                request,
+                outcome ->
+                        samples.set(
+                                index, new Sample(request, cluster.scheduler().now(), outcome)));
+    }
+
+    private void send(Node node, Request request, Consumer<Object> listener) {
+        KeyValueStore ordinary = node.ordinaryKeys();
+        StrongKeys strong = node.strongKeys();
+        Key key = request.key();
+        List<MapEntry> element = List.of(MapEntry.element("s", "e"));
+        switch (request.type()) {
+            case GET ->
+                    ordinary.get(
+                            new GetRequest(key, null, null, null, request.kind(), TIMEOUT_NANOS),
+                            listener::accept);
+            case PUT -> ordinary.put(write(request, new KeyWrite.Store(VALUE)), listener::accept);
+            case DELETE -> ordinary.put(write(request, KeyWrite.Store.DELETE), listener::accept);
+            case MAP_ADD -> ordinary.put(update(request, element, List.of()), listener::accept);
+            case MAP_REMOVE -> ordinary.put(update(request, List.of(), element), listener::accept);
+            case LIST -> ordinary.list(listingAfter(key), listener::accept);
+            case RANGE -> ordinary.range(rangeFrom(key), listener::accept);
+            case STRONG_GET ->
+                    strong.execute(
+                            new StrongRequest(key, StrongRequest.Read.READ, null, TIMEOUT_NANOS),
+                            listener::accept);
+            case STRONG_PUT -> strong.execute(change(key, VALUE, null), listener::accept);
+            case STRONG_PUT_WITH_ID ->
+                    strong.execute(change(key, VALUE, "id" + samples.size()), listener::accept);
+            case STRONG_DELETE ->
+                    strong.execute(change(key, Tombstone.TOMBSTONE, null), listener::accept);
+            case STRONG_LIST -> strong.listStrong(listingAfter(key), listener::accept);
+            case STRONG_RANGE -> strong.rangeStrong(rangeFrom(key), listener::accept);
+        }
+    }
+
+    private static PutRequest write(Request request, KeyWrite action) {
+        return new PutRequest(
+                request.key(), action, null, null, null, null, request.kind(), TIMEOUT_NANOS, null);
+    }
+
+    private static PutRequest update(
+            Request request, List<MapEntry> added, List<MapEntry> removed) {
+        return write(
+                request, new KeyWrite.UpdateMap(new MapUpdate(added, removed, List.of(), 1 << 20)));
+    }
+
+    private static StrongRequest change(Key key, Value value, @Nullable String requestId) {
+        return new StrongRequest(
+                key,
+                new StrongRequest.Change(Condition.Always.ALWAYS, value, requestId),
+                null,
+                TIMEOUT_NANOS);
+    }
+
+    private static ListRequest listingAfter(Key key) {
+        return new ListRequest(BUCKET, new byte[0], key.bytes(), PAGE_KEYS, TIMEOUT_NANOS);
+    }
+
+    private RangeRequest rangeFrom(Key key) {
+        KeyRange keys =
+                new KeyRange(
+                        BUCKET,
+                        cluster.partitioner().of(key),
+                        new byte[0],
+                        key.bytes(),
+                        null,
+                        false);
+        return new RangeRequest(keys, PAGE_KEYS, 1 << 20, null, TIMEOUT_NANOS);
+    }
+
+    private <T> T pick(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+}
