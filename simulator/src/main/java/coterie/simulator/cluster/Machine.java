@@ -164,14 +164,26 @@ final class Machine {
     /**
      * Closes the process's storage, which marks it as cleanly shut down, and ends the process some
      * time later.
+     *
+     * @param drains whether the node first tells its peers, and finishes its requests
      */
-    void stopCleanly(long exitDelayNanos, Runnable onStopped) {
+    void stopCleanly(boolean drains, long exitDelayNanos, Runnable onStopped) {
         SimulatedProcess stoppingProcess = process;
         if (stoppingProcess == null || stopping) {
             return;
         }
         stopping = true;
         cluster.scheduler().trace("stop", id.value());
+        Runnable close = () -> closeStorage(stoppingProcess, exitDelayNanos, onStopped);
+        if (drains) {
+            stoppingProcess.node().beginStop(close);
+        } else {
+            close.run();
+        }
+    }
+
+    private void closeStorage(
+            SimulatedProcess stoppingProcess, long exitDelayNanos, Runnable onStopped) {
         int[] openShards = {stoppingProcess.shards().size()};
         for (SimulatedShard shard : stoppingProcess.shards()) {
             shard.engine()

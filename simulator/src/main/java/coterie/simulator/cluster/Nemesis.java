@@ -117,7 +117,10 @@ final class Nemesis {
     }
 
     private void stopCleanly(Machine machine) {
-        machine.stopCleanly(random.nextLong(LONGEST_EXIT_DELAY_NANOS), () -> restartLater(machine));
+        machine.stopCleanly(
+                random.nextBoolean(),
+                random.nextLong(LONGEST_EXIT_DELAY_NANOS),
+                () -> restartLater(machine));
     }
 
     private void wipe() {

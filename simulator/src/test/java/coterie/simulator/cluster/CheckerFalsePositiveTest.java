@@ -121,7 +121,7 @@ class CheckerFalsePositiveTest {
         Key key = TransactionWorkload.KEYS.getFirst();
         Machine victim = cluster.machine(cluster.primaries(key, 3).getFirst());
         cluster.beginHealing();
-        victim.stopCleanly(0, () -> {});
+        victim.stopCleanly(false, 0, () -> {});
         scheduler.time().advanceMillis(1_000);
         byte[] row = KeyCodec.recordKey(cluster.partitioner().of(key), key);
         victim.disks().disk(victim.disks().shardOf(key)).corrupt(ShardTable.REGISTERS, row);

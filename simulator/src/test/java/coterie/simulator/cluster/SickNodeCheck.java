@@ -243,7 +243,7 @@ final class SickNodeCheck implements Interceptor {
     }
 
     private void restart() {
-        sick.stopCleanly(0, () -> script.after(CALM_MILLIS, sick::start));
+        sick.stopCleanly(true, 0, () -> script.after(CALM_MILLIS, sick::start));
     }
 
     private void awaitRecovery() {
@@ -287,6 +287,7 @@ final class SickNodeCheck implements Interceptor {
         for (SimulatedProcess process : cluster.processes()) {
             Node node = process.node();
             if (node.hasLease(process.clockNanos())
+                    && node.healthOf(node.self()) != Health.STARTING
                     && node.isVerified()
                     && node.clusterMillis() != Value.NO_TIME) {
                 started.add(process);

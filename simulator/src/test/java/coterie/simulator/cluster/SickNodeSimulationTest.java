@@ -3,9 +3,11 @@ package coterie.simulator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.testkit.Seeds;
+import coterie.replication.transport.message.HealthMessage;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -32,6 +34,16 @@ class SickNodeSimulationTest {
     @Tag("ci")
     void clientsDoNotNoticeOneSickNode(Incident incident) {
         run(incident, CI_SEEDS);
+    }
+
+    @Test
+    @Tag("ci")
+    void lostHealthMessagesAreDetected() {
+        List<String> misses =
+                new SickNodeCheck(1, Incident.HUNG_DISK, true, HealthMessage.class::isInstance)
+                        .run();
+
+        assertThat(misses).anyMatch(miss -> miss.contains("is seen as HEALTHY, not DISK_HUNG"));
     }
 
     @ParameterizedTest

@@ -147,6 +147,10 @@ final class SteadyLoad {
     private void sendNext() {
         Node node = pick(readyProcesses.get()).node();
         Type type = pick(TYPES);
+        if (type == Type.LIST || type == Type.STRONG_LIST) {
+            // A listing scans every partition, so more of them would dominate the run's CPU time.
+            type = random.nextInt(3) == 0 ? type : Type.PUT;
+        }
         String prefix = type == Type.MAP_ADD || type == Type.MAP_REMOVE ? "m" : "k";
         Key key = Key.of(BUCKET, (prefix + random.nextInt(KEYS)).getBytes(UTF_8));
         Request request =

@@ -302,12 +302,10 @@ public final class SimulatedShard implements EngineRuntime {
     @Override
     public void probeDisk(Consumer<DiskProbe> listener) {
         long startNanos = nanos();
-        schedule(
-                environment.syncNanos().getAsLong(),
-                () -> {
-                    DiskProbe probe = new DiskProbe(nanos() - startNanos, false);
-                    post(() -> listener.accept(probe));
-                });
+        afterSync(() -> {
+            DiskProbe probe = new DiskProbe(nanos() - startNanos, disk.device().hasFailed());
+            post(() -> listener.accept(probe));
+        });
     }
 
     @Override
