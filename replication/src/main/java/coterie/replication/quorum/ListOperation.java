@@ -9,6 +9,7 @@ import coterie.replication.api.QuorumSpec;
 import coterie.replication.quorum.DeletedKeyCheck.DisputedKey;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
+import coterie.replication.shard.PeerLatencies;
 import coterie.replication.shard.PendingCalls;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
@@ -63,7 +64,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
     private static final long MERGE_PAUSE_NANOS = 1_000;
 
     /** How often to check whether a replica with an outstanding request has stopped responding. */
-    private static final long POLL_INTERVAL_NANOS = 100_000_000;
+    private static final long POLL_INTERVAL_NANOS = StallDetector.LATE_PAGE_NANOS;
 
     /** A replica counts as stalled after this many rejections in a row. */
     private static final int MAX_REJECTIONS = 10;
@@ -84,6 +85,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
     private final List<DisputedKey> disputedKeys = new ArrayList<>();
     private final PriorityQueue<ReplicaKeyStream> mergeQueue =
             new PriorityQueue<>(Comparator.comparing(stream -> stream.page.getFirst(), ORDER));
+    private final StallDetector stallDetector = new StallDetector(shard(), this::onStalled);
     private byte @Nullable [] lastMergedKey;
     private List<ReplicaKeyStream> streams = List.of();
     private int currentGeneration;
@@ -166,6 +168,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
         private boolean isVerified;
 
         private int consecutiveRejections;
+        private long requestedNanos;
 
         ReplicaKeyStream(
                 PartitionReplicas replicas,
@@ -194,6 +197,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
                 }
                 replica = node;
                 stateOnTimeout = ReplicaState.TIMEOUT;
+                requestedNanos = shard().environment().nanos();
                 if (trySend(node, this::pageRequest, this)) {
                     return;
                 }
@@ -254,11 +258,30 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
 
         void failOverIfUnresponsive() {
             NodeId node = replica;
-            if (node != null
-                    && isAwaitingPage()
-                    && !replicas.candidates.isEmpty()
-                    && !shard().isResponsive(node)) {
+            if (node == null || !isAwaitingPage() || hasEnded()) {
+                return;
+            }
+            long waitedNanos = shard().environment().nanos() - requestedNanos;
+            if (!replicas.candidates.isEmpty() && !shard().isResponsive(node)) {
                 onFailed(node, ReplicaState.UNREACHABLE);
+            } else if (waitedNanos < PeerLatencies.UNRESPONSIVE_AFTER_NANOS) {
+                stallDetector.suspect(node, replicas.partition);
+            } else if (replicas.plan == null) {
+                // The replica responds to probes, but the page may be lost.
+                bypass(node);
+            }
+        }
+
+        /** Continues without a stalled replica, if the listing stays complete. */
+        void bypass(NodeId stalled) {
+            if (!stalled.equals(replica) || !isAwaitingPage() || hasEnded()) {
+                return;
+            }
+            NodeId next = replicas.candidates.peek();
+            if (replicas.plan != null) {
+                dropIfOverdue(true);
+            } else if (next != null && shard().canCoordinate(next)) {
+                onFailed(stalled, ReplicaState.TIMEOUT);
             }
         }
 
@@ -277,14 +300,16 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
          * Stops waiting for a replica if the others suffice. A stalled one gets a third of the
          * timeout if the listing is partial without it, and one that is merely slow gets half.
          */
-        void dropIfOverdue() {
+        void dropIfOverdue(boolean hasMissedProbe) {
             NodeId node = replica;
             ListingPlan plan = replicas.plan;
             if (plan == null || node == null || !isAwaitingPage()) {
                 return;
             }
             boolean isStalled =
-                    consecutiveRejections >= MAX_REJECTIONS || !shard().isResponsive(node);
+                    hasMissedProbe
+                            || consecutiveRejections >= MAX_REJECTIONS
+                            || !shard().isResponsive(node);
             long elapsedNanos = request.timeoutNanos() - remainingNanos();
             boolean isOverdue =
                     elapsedNanos >= request.timeoutNanos() / (isStalled ? 3 : 2)
@@ -434,9 +459,13 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
     }
 
     private void pollForUnresponsiveReplicas() {
-        streams.forEach(ReplicaKeyStream::dropIfOverdue);
+        streams.forEach(stream -> stream.dropIfOverdue(false));
         streams.forEach(ReplicaKeyStream::failOverIfUnresponsive);
         schedulePoll();
+    }
+
+    private void onStalled(NodeId node) {
+        streams.forEach(stream -> stream.bypass(node));
     }
 
     private void schedulePoll() {

@@ -83,7 +83,8 @@ public final class RangeOperation extends Operation<RangeOutcome> {
                         2 * (request.maxBytes() - pageBytes),
                         MIN_FETCH_BYTES,
                         RangeFetch.MAX_BYTES);
-        RangeRequest page = new RangeRequest(keys, rows, bytes, null, remainingNanos());
+        RangeRequest page =
+                new RangeRequest(keys, rows, bytes, request.n(), null, null, remainingNanos());
         new RangeQuorumRead(shard(), source, page, search, this::onPageFetched, this::finish)
                 .start();
     }

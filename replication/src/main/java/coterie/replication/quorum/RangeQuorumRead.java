@@ -52,8 +52,7 @@ final class RangeQuorumRead extends Operation<Failure>
 
     private final RangeSource source;
     private final KeyRange keys;
-    private final int maxRows;
-    private final int maxBytes;
+    private final RangeRequest request;
     private final RunSearch search;
     private final int maxRunKeys;
     private final Consumer<ComparedPage> onCompared;
@@ -106,8 +105,7 @@ final class RangeQuorumRead extends Operation<Failure>
         super(shard, page.timeoutNanos(), onFailure);
         this.source = source;
         this.keys = page.keyRange();
-        this.maxRows = page.limit();
-        this.maxBytes = page.maxBytes();
+        this.request = page;
         this.onCompared = onCompared;
         this.round = Round.of(source.preferenceLists(keys.partition()), source.quorum());
         this.search = search;
@@ -142,6 +140,10 @@ final class RangeQuorumRead extends Operation<Failure>
                         awaited.clear();
                         compareIfReady();
                     });
+            // The primaries for an N that the client has named are worth the full wait.
+            if (!Objects.equals(request.n(), source.otherN())) {
+                schedule(StallDetector.LATE_PAGE_NANOS, this::probeAwaited);
+            }
         }
         queryQuorum();
         for (NodeId node : List.copyOf(awaited)) {
@@ -150,6 +152,17 @@ final class RangeQuorumRead extends Operation<Failure>
                 query(node, true);
             }
         }
+    }
+
+    private void probeAwaited() {
+        StallDetector detector =
+                new StallDetector(
+                        shard(),
+                        stalled -> {
+                            awaited.remove(stalled);
+                            compareIfReady();
+                        });
+        awaited.forEach(node -> detector.suspect(node, keys.partition()));
     }
 
     private void queryQuorum() {
@@ -195,8 +208,8 @@ final class RangeQuorumRead extends Operation<Failure>
                         keys,
                         source.isStrong(),
                         withValues,
-                        maxRows,
-                        maxBytes,
+                        request.limit(),
+                        request.maxBytes(),
                         round.maxReplicaCount(),
                         round.quorum().required(),
                         maxRunKeys));
@@ -329,7 +342,7 @@ final class RangeQuorumRead extends Operation<Failure>
     protected void onRingChanged() {
         shard().recordEvent(Event.REPLANNED);
         endWithoutResult();
-        RangeRequest retry = new RangeRequest(keys, maxRows, maxBytes, null, remainingNanos());
+        RangeRequest retry = request.withTimeout(remainingNanos());
         new RangeQuorumRead(shard(), source, retry, search, onCompared, listener()).start();
     }
 

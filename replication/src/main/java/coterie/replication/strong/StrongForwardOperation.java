@@ -36,7 +36,7 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
     private static final long MIN_PROBE_TIMEOUT_NANOS = 100_000_000L;
 
     /** How often a node is probed while it executes an idempotent request. */
-    private static final long PROBE_INTERVAL_NANOS = 250_000_000L;
+    private static final long PROBE_INTERVAL_NANOS = 100_000_000L;
 
     /** The proposer's timeout is 5% shorter than this node's, so that its reply arrives in time. */
     private static final int RESPONSE_MARGIN_DIVISOR = 20;
