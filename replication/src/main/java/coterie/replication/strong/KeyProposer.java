@@ -47,6 +47,7 @@ final class KeyProposer implements Proposer.Port {
     private final Proposer proposer = new Proposer(this);
     private Map<NodeId, ReplicaState> replicaStates = Map.of();
     private long phaseTimeoutNanos = PeerLatencies.UNRESPONSIVE_AFTER_NANOS;
+    private long prepareNanos;
     private int retryCount;
     private int pendingProposals;
 
@@ -189,6 +190,7 @@ final class KeyProposer implements Proposer.Port {
         private final AcceptorRequest request;
         private final AcceptorPoll poll;
         private final long sentAtNanos = shard.environment().nanos();
+        private long yieldNanos;
 
         PhaseListener(AcceptorRequest request) {
             this.request = request;
@@ -202,10 +204,16 @@ final class KeyProposer implements Proposer.Port {
             if (reply instanceof AcceptorReply.Refused(Ballot promised)) {
                 shard.recordEvent(Event.STRONG_BALLOT_REFUSED);
                 ballots.observe(promised);
+                // The rival's phase 1 takes about as long as this proposer's did. On slow disks, a
+                // shorter pause lets the two interrupt each other until their requests time out.
+                yieldNanos = Math.min(prepareNanos, phaseTimeoutNanos);
                 // Waits for the other replicas only as long as this reply took, so that a stalled
                 // replica cannot block the retry.
                 retryAfter(shard.environment().nanos() - sentAtNanos);
             } else if (proposer.isAwaitingReplies(request)) {
+                if (request instanceof AcceptorRequest.Prepare) {
+                    prepareNanos = shard.environment().nanos() - sentAtNanos;
+                }
                 proposer.onReply(from, request, reply);
                 if (retryCount > 0
                         && reply instanceof AcceptorReply.Voted
@@ -231,7 +239,8 @@ final class KeyProposer implements Proposer.Port {
             long maxPauseNanos = RETRY_BACKOFF.maxDelayNanos(retryCount);
             shard.environment()
                     .schedule(
-                            nanos + shard.environment().random().nextLong(maxPauseNanos),
+                            Math.max(nanos, yieldNanos)
+                                    + shard.environment().random().nextLong(maxPauseNanos),
                             this::retry);
         }
 
