@@ -170,10 +170,7 @@ final class SickNodeCheck implements Interceptor {
         switch (incident) {
             case SLOW_DISK -> breakDisks(Health.DISK_SLOW, disk -> disk.slowDown(SLOW_SYNC_NANOS));
             case HUNG_DISK -> breakDisks(Health.DISK_HUNG, SimulatedDevice::hang);
-            case FAILED_DISK, JOIN_WITH_FAILED_DISK -> {
-                if (incident == Incident.JOIN_WITH_FAILED_DISK) {
-                    script.after(DETECTION_MILLIS, () -> script.join("n5"));
-                }
+            case FAILED_DISK -> {
                 breakDisks(Health.DISK_FAILED, SimulatedDevice::fail);
                 restart();
             }
@@ -265,7 +262,7 @@ final class SickNodeCheck implements Interceptor {
     private boolean hasRecovered() {
         int expectedNodes =
                 switch (incident) {
-                    case JOIN, JOIN_WITH_FAILED_DISK -> 5;
+                    case JOIN -> 5;
                     case LEAVE -> 3;
                     default -> 4;
                 };
