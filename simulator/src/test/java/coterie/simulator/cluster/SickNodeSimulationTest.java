@@ -16,8 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class SickNodeSimulationTest {
 
-    private static final Seeds CI_SEEDS = new Seeds(1, 2);
-    private static final int LONG_SEEDS = 10;
+    private static final int LONG_SEEDS = 30;
 
     private static void run(Incident incident, Seeds seeds) {
         List<String> misses = new ArrayList<>();
@@ -32,24 +31,33 @@ class SickNodeSimulationTest {
     @ParameterizedTest
     @EnumSource
     @Tag("ci")
-    void clientsDoNotNoticeOneSickNode(Incident incident) {
-        run(incident, CI_SEEDS);
+    void clientsDoNotNoticeASickLeader(Incident incident) {
+        run(incident, new Seeds(1, 1));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"HUNG_DISK", "STUTTER", "RESTART"})
+    @Tag("ci")
+    void clientsDoNotNoticeASickFollower(Incident incident) {
+        run(incident, new Seeds(2, 2));
     }
 
     @Test
     @Tag("ci")
     void lostHealthMessagesAreDetected() {
         List<String> misses =
-                new SickNodeCheck(1, Incident.HUNG_DISK, true, HealthMessage.class::isInstance)
+                new SickNodeCheck(1, Incident.FAILED_DISK, true, HealthMessage.class::isInstance)
                         .run();
 
-        assertThat(misses).anyMatch(miss -> miss.contains("is seen as HEALTHY, not DISK_HUNG"));
+        assertThat(misses)
+                .anyMatch(miss -> miss.contains("is seen as HEALTHY, not DISK_FAILED"))
+                .anyMatch(miss -> miss.contains("through healthy nodes were slow"));
     }
 
     @ParameterizedTest
     @EnumSource
     @Tag("long")
-    @Tag("ordinary-seeds")
+    @Tag("sick-nodes")
     void clientsDoNotNoticeOneSickNodeForManySeeds(Incident incident) {
         run(incident, Seeds.fromPropertyOrFirst(LONG_SEEDS));
     }
