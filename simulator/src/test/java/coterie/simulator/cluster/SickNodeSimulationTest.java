@@ -3,7 +3,7 @@ package coterie.simulator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.testkit.Seeds;
-import coterie.replication.transport.message.HealthMessage;
+import coterie.replication.transport.message.NodeMessage.HealthMessage;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
