@@ -2,6 +2,7 @@ package coterie.replication.membership;
 
 import coterie.consensus.Snapshot;
 import coterie.replication.api.Failure;
+import coterie.replication.api.Health;
 import coterie.replication.membership.JoinResponse.Reason;
 import coterie.replication.membership.JoinResponse.Rejected;
 import coterie.replication.membership.metadata.ClusterMetadata;
@@ -210,7 +211,33 @@ public final class JoinHandler {
                                     + "; choose another id");
         }
         Rejected addressConflict = checkAddressIsFree(request, metadata);
-        return addressConflict != null ? addressConflict : checkNoChangeInProgress(metadata);
+        Rejected conflict =
+                addressConflict != null ? addressConflict : checkNoChangeInProgress(metadata);
+        return conflict != null ? conflict : checkDisks(request, metadata);
+    }
+
+    /**
+     * The join could not finish without the sick member. If it began, writes would fail until the
+     * new node has started, because some keys would lack two replicas in the new ring.
+     */
+    private @Nullable Rejected checkDisks(JoinRequest request, ClusterMetadata metadata) {
+        if (!request.member().canOwnPartitions()) {
+            return null;
+        }
+        for (Member member : metadata.membership().ring().members()) {
+            Health health = view.healthOf(member.id());
+            if (member.canOwnPartitions()
+                    && view.isReachable(member.id())
+                    && health.isDiskUnusable()) {
+                return new Rejected(
+                        Reason.NOT_COMMITTED,
+                        "the join waits for %s, whose disk %s; repair it, or stop it and then replace or remove it"
+                                .formatted(
+                                        member.id(),
+                                        health == Health.DISK_HUNG ? "hangs" : "has failed"));
+            }
+        }
+        return null;
     }
 
     private static @Nullable Rejected checkRegion(JoinRequest request, ClusterMetadata metadata) {

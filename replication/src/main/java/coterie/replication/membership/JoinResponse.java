@@ -40,8 +40,8 @@ public sealed interface JoinResponse {
         /** Another ring change is in progress. The request can be retried afterwards. */
         CHANGE_IN_PROGRESS(7),
         /**
-         * A majority of the voters did not commit the join in time, or an upgrade is not final yet.
-         * The request can be retried.
+         * A majority of the voters did not commit the join in time, an upgrade is not final yet, or
+         * a member's disk does not work. The request can be retried.
          */
         NOT_COMMITTED(8),
         /** The ring change is invalid, for example because the node to replace is not a member. */

@@ -7,6 +7,7 @@ import coterie.consensus.Generation;
 import coterie.consensus.LogSlot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
+import coterie.replication.api.Health;
 import coterie.replication.membership.JoinResponse.Reason;
 import coterie.replication.membership.JoinResponse.Rejected;
 import coterie.replication.membership.metadata.ClusterMetadata;
@@ -48,6 +49,7 @@ class JoinHandlerTest {
     private ClusterMetadata metadata = initial();
     private @Nullable ProposalResult forcedResult;
     private boolean isJoinCancelled;
+    private Health healthOfN2 = Health.HEALTHY;
     private final JoinHandler handler =
             new JoinHandler(
                     CLUSTER,
@@ -95,6 +97,11 @@ class JoinHandlerTest {
         @Override
         public boolean isReachable(NodeId member) {
             return !unreachable.contains(member);
+        }
+
+        @Override
+        public Health healthOf(NodeId member) {
+            return member.equals(N2) ? healthOfN2 : Health.HEALTHY;
         }
 
         @Override
@@ -171,6 +178,24 @@ class JoinHandlerTest {
     void nodeWithZeroWeightBecomesStandbyImmediately() {
         assertThat(send(request(N4, 4, 0))).isInstanceOf(JoinResponse.Joined.class);
         assertThat(state(N4)).isEqualTo(MemberState.STANDBY);
+    }
+
+    @Test
+    void joinWaitsWhileTheDiskOfAMemberStoresNothing() {
+        healthOfN2 = Health.DISK_FAILED;
+        assertRejected(request(N4, 4, 1), Reason.NOT_COMMITTED, "n2, whose disk has failed");
+        healthOfN2 = Health.DISK_HUNG;
+        assertRejected(replacing(N2), Reason.NOT_COMMITTED, "n2, whose disk hangs");
+        healthOfN2 = Health.DISK_SLOW;
+        assertThat(send(request(N4, 4, 1))).isInstanceOf(JoinResponse.Joined.class);
+    }
+
+    @Test
+    void aFailedDiskHoldsUpNeitherAStandbyNorTheReplacementOfItsStoppedNode() {
+        healthOfN2 = Health.DISK_FAILED;
+        assertThat(send(request(new NodeId("n5"), 5, 0))).isInstanceOf(JoinResponse.Joined.class);
+        unreachable.add(N2);
+        assertThat(send(replacing(N2))).isInstanceOf(JoinResponse.Joined.class);
     }
 
     @Test
