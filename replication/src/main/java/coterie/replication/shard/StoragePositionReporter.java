@@ -17,7 +17,7 @@ final class StoragePositionReporter {
     private final ShardDependencies dependencies;
     private final Map<NodeId, Long> lastReportedByMember = new TreeMap<>();
     private final ReplicaPlacement placement;
-    private long lastReportedInOwnRegion;
+    private long lastReportedToPreferred;
 
     StoragePositionReporter(
             NodePort node, ShardDependencies dependencies, ReplicaPlacement placement) {
@@ -29,8 +29,8 @@ final class StoragePositionReporter {
     /** Sends a report if one is due. The reply that follows shares a packet with it. */
     void beforeReplyTo(NodeId member) {
         reportTo(member);
-        if (placement.isInOtherRegion(member)) {
-            reportInOwnRegion();
+        if (!isPreferredWitness(member)) {
+            reportToPreferredWitness();
         }
     }
 
@@ -39,7 +39,7 @@ final class StoragePositionReporter {
      * quorum without a reply to a peer.
      */
     void beforeResponseToClient() {
-        reportInOwnRegion();
+        reportToPreferredWitness();
     }
 
     private void reportTo(NodeId member) {
@@ -49,8 +49,8 @@ final class StoragePositionReporter {
             if (witnesses != null
                     && Collections.binarySearch(witnesses.connectedWitnesses(), member) >= 0) {
                 lastReportedByMember.put(member, position);
-                if (!placement.isInOtherRegion(member)) {
-                    lastReportedInOwnRegion = position;
+                if (isPreferredWitness(member)) {
+                    lastReportedToPreferred = position;
                 }
                 dependencies.environment().send(member, witnesses.positionReport());
             }
@@ -58,24 +58,29 @@ final class StoragePositionReporter {
     }
 
     /**
-     * A node that restarts in an isolated region can ask only that region. Another region is
-     * informed if no member of its own is reachable.
+     * A node that restarts in an isolated region can ask only that region. A witness without a
+     * working disk forgets at its own restart.
      */
-    private void reportInOwnRegion() {
-        if (dependencies.engine().lastCommitNumber() > lastReportedInOwnRegion) {
+    private boolean isPreferredWitness(NodeId member) {
+        return !placement.isInOtherRegion(member) && !node.routingHealthOf(member).isDiskUnusable();
+    }
+
+    /** Another member is informed if no preferred one is reachable. */
+    private void reportToPreferredWitness() {
+        if (dependencies.engine().lastCommitNumber() > lastReportedToPreferred) {
             RollbackWitnesses witnesses = node.rollbackWitnesses();
             List<NodeId> members = witnesses == null ? List.of() : witnesses.connectedWitnesses();
-            NodeId distant = null;
+            NodeId fallback = null;
             for (int i = 0; i < members.size(); i++) {
                 NodeId member = members.get(i);
-                if (node.isReachable(member) && !placement.isInOtherRegion(member)) {
+                if (node.isReachable(member) && isPreferredWitness(member)) {
                     reportTo(member);
                     return;
                 }
-                distant = distant == null && node.isReachable(member) ? member : distant;
+                fallback = fallback == null && node.isReachable(member) ? member : fallback;
             }
-            if (distant != null) {
-                reportTo(distant);
+            if (fallback != null) {
+                reportTo(fallback);
             }
         }
     }
