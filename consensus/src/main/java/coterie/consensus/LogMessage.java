@@ -19,6 +19,13 @@ public interface LogMessage {
      */
     boolean isVoteRequest();
 
+    /**
+     * Whether the message only asks for chosen entries, and so need not wait for earlier writes.
+     */
+    default boolean isCatchUpRequest() {
+        return false;
+    }
+
     /** Returns the snapshot that replaces the receiver's log, or null if the message has none. */
     default @Nullable Snapshot snapshot() {
         return null;

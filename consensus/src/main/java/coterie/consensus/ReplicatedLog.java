@@ -22,6 +22,12 @@ public interface ReplicatedLog {
     /** Runs the timeouts, retries and heartbeats that are due. */
     Effects tick(long nowNanos);
 
+    /** Ends the election timeout, so that a voter campaigns although the leader is alive. */
+    void expireElectionTimeout(long nowNanos);
+
+    /** Makes this node campaign only when its election timeout is overdue by this time. */
+    void setCampaignDelay(long delayNanos);
+
     /** Handles a message. The transport must have verified the sender's identity. */
     Effects receive(NodeId from, LogMessage message, long nowNanos);
 

@@ -157,7 +157,7 @@ final class BucketChange {
 
         private void skipUnreachableMembers() {
             for (NodeId member : List.copyOf(awaited)) {
-                if (!shard().isReachable(member)) {
+                if (!shard().isReachable(member) || shard().healthOf(member).isDiskUnusable()) {
                     complete(member, false);
                 }
             }

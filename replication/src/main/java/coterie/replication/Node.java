@@ -427,6 +427,16 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         return healthMonitor.healthOf(member);
     }
 
+    /**
+     * Whether a disk fault keeps this node on an old ring, or old bucket properties or tokens. Its
+     * clients should use another node.
+     */
+    public boolean isStuckOnOldMetadata() {
+        return metadataLog != null
+                && metadataLog.hasUnstorableMetadata()
+                && routingHealthOf(self).isDiskUnusable();
+    }
+
     @Override
     public Health routingHealthOf(NodeId member) {
         return healthMonitor.routingHealthOf(member);
@@ -435,6 +445,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     /** Called on the first shard. A member that disconnects counts as healthy again. */
     void onHealthChanged(NodeId member, Health health) {
         memberListener.accept(member);
+        shards.postToComponent(ringController, RingController::onHealthChanged);
         if (health == Health.HEALTHY && !member.equals(self) && isReachable(member)) {
             shards.postToAll(shard -> shard.onMemberReachable(member));
         }

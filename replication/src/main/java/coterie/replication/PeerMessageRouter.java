@@ -85,6 +85,7 @@ record PeerMessageRouter(
         shards.first().post(() -> health.onConnected(peer));
         shards.postToComponent(rollbackGuard, component -> component.onConnected(peer));
         shards.postToComponent(metadataLog, component -> component.onConnected(peer));
+        shards.postToComponent(ringController, component -> component.onConnected(peer));
     }
 
     @Override

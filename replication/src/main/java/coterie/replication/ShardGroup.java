@@ -1,5 +1,6 @@
 package coterie.replication;
 
+import coterie.replication.api.Health;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.RingPort;
 import coterie.replication.shard.ClusterClock;
@@ -56,6 +57,11 @@ final class ShardGroup implements RingPort, RollbackPort {
     @Override
     public boolean isReachable(NodeId member) {
         return node.isReachable(member);
+    }
+
+    @Override
+    public Health healthOf(NodeId member) {
+        return node.healthOf(member);
     }
 
     @Override

@@ -56,6 +56,10 @@ final class Readiness {
         this.gate = gate;
         this.removalWatcher = removalWatcher;
         this.isBootstrapping = isBootstrapping;
+        gate.suspendWhile(() ->
+                node.isStuckOnOldMetadata()
+                        ? "the node's disk cannot store new cluster metadata; use another node"
+                        : null);
     }
 
     /**

@@ -18,6 +18,7 @@ public final class ElectionTimer {
     private @Nullable NodeId leader;
     private long lastLeaderContactNanos;
     private long electionDueNanos;
+    private long delayNanos;
     private int failures;
 
     ElectionTimer(LogSettings settings, RandomGenerator random, long nowNanos) {
@@ -78,9 +79,19 @@ public final class ElectionTimer {
         postpone(nowNanos);
     }
 
+    /** Ends the current timeout. */
+    void expire(long nowNanos) {
+        electionDueNanos = nowNanos;
+    }
+
+    /** Makes this node wait that much longer than each timeout or backoff. */
+    void setDelay(long nanos) {
+        delayNanos = nanos;
+    }
+
     /** Whether the timeout has expired, so that this node may campaign. */
     public boolean isDue(long nowNanos) {
-        return nowNanos - electionDueNanos >= 0;
+        return nowNanos - electionDueNanos >= delayNanos;
     }
 
     /** Returns the number of backoffs since the last message from a leader. */

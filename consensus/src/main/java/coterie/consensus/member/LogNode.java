@@ -168,6 +168,16 @@ public final class LogNode implements ReplicatedLog {
     }
 
     @Override
+    public void expireElectionTimeout(long nowNanos) {
+        participant.electionTimer().expire(nowNanos);
+    }
+
+    @Override
+    public void setCampaignDelay(long delayNanos) {
+        participant.electionTimer().setDelay(delayNanos);
+    }
+
+    @Override
     public ProposalId newProposalId() {
         return participant.newProposalId();
     }

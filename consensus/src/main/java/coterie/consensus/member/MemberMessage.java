@@ -25,8 +25,12 @@ public sealed interface MemberMessage extends LogMessage {
      * @param slot the first slot that the sender has not learned
      * @param incarnation the incarnation of the sender's acceptor, needed to make it a voter
      */
-    record CatchUp(Generation generation, LogSlot slot, long incarnation)
-            implements MemberMessage {}
+    record CatchUp(Generation generation, LogSlot slot, long incarnation) implements MemberMessage {
+        @Override
+        public boolean isCatchUpRequest() {
+            return true;
+        }
+    }
 
     /**
      * A batch of chosen entries, limited in bytes.

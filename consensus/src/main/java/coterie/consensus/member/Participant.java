@@ -96,6 +96,10 @@ final class Participant {
         return context.newProposalId();
     }
 
+    ElectionTimer electionTimer() {
+        return electionTimer;
+    }
+
     Learner learner() {
         return learner;
     }

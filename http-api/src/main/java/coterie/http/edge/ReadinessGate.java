@@ -2,12 +2,14 @@ package coterie.http.edge;
 
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Controls whether the node currently accepts client requests for data. Thread-safe. */
 public final class ReadinessGate {
 
     private volatile @Nullable String closedReason;
+    private volatile Supplier<@Nullable String> suspension = () -> null;
     private volatile boolean draining;
     private boolean isPermanentlyClosed;
     private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
@@ -63,6 +65,12 @@ public final class ReadinessGate {
         }
     }
 
+    /** Makes the open gate reject requests for as long as the supplier returns a reason. */
+    public void suspendWhile(Supplier<@Nullable String> reason) {
+        suspension = reason;
+    }
+
+    /** Whether the gate has opened and not closed since. It may be suspended. */
     public boolean isOpen() {
         return closedReason == null;
     }
@@ -71,9 +79,10 @@ public final class ReadinessGate {
         return isPermanentlyClosed;
     }
 
-    /** Why requests are rejected, or null while the gate is open. */
+    /** Why requests are rejected, or null while they are accepted. */
     public @Nullable String closedReason() {
-        return closedReason;
+        String reason = closedReason;
+        return reason != null ? reason : suspension.get();
     }
 
     public boolean isDraining() {

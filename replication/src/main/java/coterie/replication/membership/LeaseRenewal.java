@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * handles the response.
  *
  * <p>A member reports three times per lease term, every {@link #RING_CHANGE_INTERVAL_NANOS} during
- * a ring change, and soon after a change that the leader waits for. Each request has a random
- * number, so that a lease counts from the time of its request and never applies to a later run of
- * this node.
+ * a ring change or while it gets no reply, and soon after a change that the leader waits for. Each
+ * request has a random number, so that a lease counts from the time of its request and never
+ * applies to a later run of this node.
  */
 final class LeaseRenewal {
 
@@ -40,6 +40,7 @@ final class LeaseRenewal {
     private final RandomGenerator random;
     private final Map<Long, Long> sentNanosByRequest = new LinkedHashMap<>();
     private @Nullable SentReport lastReport;
+    private int unansweredReports;
 
     /** A report that was sent, with its recipient and time. */
     private record SentReport(NodeId leader, TransferStatus transfers, long atNanos) {
@@ -74,6 +75,7 @@ final class LeaseRenewal {
             return null;
         }
         lastReport = new SentReport(leader, transfers, nowNanos);
+        unansweredReports++;
         long number = random.nextLong();
         sentNanosByRequest.put(number, nowNanos);
         if (sentNanosByRequest.size() > MAX_PENDING_REQUESTS) {
@@ -90,7 +92,7 @@ final class LeaseRenewal {
         }
         long elapsedNanos = nowNanos - previous.atNanos();
         long intervalNanos =
-                isRingChanging
+                isRingChanging || unansweredReports > 0
                         ? Math.min(RING_CHANGE_INTERVAL_NANOS, term.renewalNanos())
                         : term.renewalNanos();
         return elapsedNanos >= intervalNanos
@@ -103,6 +105,18 @@ final class LeaseRenewal {
         sentNanosByRequest.clear();
         lastReport = null;
         lease.onTermChanged();
+    }
+
+    /** Whether several reports in a row have had no reply. */
+    boolean isLeaderSilent() {
+        return unansweredReports > 1;
+    }
+
+    /** Makes an unanswered report due again. */
+    void onReconnected() {
+        if (unansweredReports > 0) {
+            lastReport = null;
+        }
     }
 
     /** Makes the next report due now, provided that the minimum interval has passed. */
@@ -130,6 +144,9 @@ final class LeaseRenewal {
         Long sentAtNanos = sentNanosByRequest.remove(grant.reportNumber());
         if (sentAtNanos != null && grant.isGranted()) {
             lease.onGranted(sentAtNanos);
+        }
+        if (sentAtNanos != null) {
+            unansweredReports = 0;
         }
         return sentAtNanos != null;
     }

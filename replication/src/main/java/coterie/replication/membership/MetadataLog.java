@@ -12,6 +12,7 @@ import coterie.consensus.ProposalOutcome;
 import coterie.consensus.ReplicatedLog;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
+import coterie.replication.api.Health;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
@@ -23,10 +24,9 @@ import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.RingChangeResult;
 import coterie.storage.binary.MalformedException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * ReplicatedLog}, and executes the resulting effects.
  *
  * <p>As {@link Effects} requires, messages and notifications wait until all earlier state is
- * durable. One save is in progress at a time. The changes made meanwhile are batched into the next.
+ * durable. While the disk hangs, the node casts no votes and uses no new metadata, but still
+ * follows the log in memory, so that it knows where to renew its lease.
  *
  * <p>Runs on the mailbox of the node's first shard.
  */
@@ -57,9 +58,14 @@ public final class MetadataLog {
      */
     static final int MAX_AWAITING_DISK = 1_024;
 
-    private final ConsensusProtocol protocol;
+    /** A save that takes longer has stalled. */
+    private static final long STALLED_SAVE_NANOS = 1_000_000_000L;
+
+    /** After a save has taken this long, a proposal is rejected instead of left to time out. */
+    private static final long HUNG_SAVE_NANOS = 5_000_000_000L;
+
     private final Environment environment;
-    private final StateStore store;
+    private final SaveQueue saves;
     private final MetadataLogListener listener;
     private final List<Consumer<ClusterMetadata>> metadataListeners = new ArrayList<>();
     private final List<Consumer<LogNotification.LeadershipConfirmed>> leadershipListeners =
@@ -68,11 +74,10 @@ public final class MetadataLog {
     private final ReplicatedLog log;
     private final Ticker ticker;
     private final TreeMap<ProposalId, PendingProposal> pendingProposals = new TreeMap<>();
-    private final Deque<Runnable> awaitingDisk = new ArrayDeque<>();
-    private LogState logState;
-    private boolean hasUnsavedChanges;
-    private boolean isSaving;
+    private Candidacy candidacy;
+    private Runnable leaderListener = () -> {};
     private long confirmedNanos;
+    private volatile boolean hasUnstorableMetadata;
     private volatile MetadataLogView view = MetadataLogView.EMPTY;
     private volatile @Nullable ClusterMetadata publishedMetadata;
 
@@ -101,11 +106,10 @@ public final class MetadataLog {
             StateStore store,
             Environment environment,
             MetadataLogListener listener) {
-        this.protocol = protocol;
         this.environment = environment;
-        this.store = store;
+        this.saves = new SaveQueue(protocol, storedState, store, environment);
         this.listener = listener;
-        this.logState = storedState;
+        this.candidacy = new Candidacy(self, _ -> Health.HEALTHY, _ -> true);
         this.stateMachine = new MetadataStateMachine(listener::onUndecodable);
         this.log = protocol.open(self, storedState, stateMachine, environment);
         this.publishedMetadata = stateMachine.state();
@@ -132,6 +136,12 @@ public final class MetadataLog {
         leadershipListeners.add(listener);
     }
 
+    /** Sets when this node campaigns, and what runs when it learns of a new leader. */
+    void configureElections(Candidacy newCandidacy, Runnable onLeaderChanged) {
+        candidacy = newCandidacy;
+        leaderListener = onLeaderChanged;
+    }
+
     public void start() {
         ticker.tick();
     }
@@ -149,12 +159,40 @@ public final class MetadataLog {
         return log.isIdle(nowNanos) && !hasMissedHeartbeat;
     }
 
-    private void tick() {
-        if (hasCapacity()) {
-            applyEffects(log.tick(environment.nanos()));
+    /** Runs whatever is due. Besides the timer, a change of a member's health calls this. */
+    void tick() {
+        long nowNanos = environment.nanos();
+        updateView();
+        log.setCampaignDelay(candidacy.campaignDelayNanos(view.voters(), nowNanos));
+        if (candidacy.takeTurn(view, nowNanos)) {
+            log.expireElectionTimeout(nowNanos);
         }
+        if (hasCapacity()) {
+            applyEffects(log.tick(nowNanos));
+        }
+        hasUnstorableMetadata =
+                isSaveStalled() && !Objects.equals(stateMachine.state(), publishedMetadata);
+    }
+
+    private void updateView() {
+        NodeId previousLeader = view.leader();
         NodeId leader = log.leader(environment.nanos());
         view = new MetadataLogView(leader, log.voters().nodes());
+        if (leader != null && !leader.equals(previousLeader)) {
+            environment.schedule(0, leaderListener);
+        }
+    }
+
+    private boolean isSaveStalled() {
+        return saves.savingNanos() >= STALLED_SAVE_NANOS;
+    }
+
+    /**
+     * Whether this node knows newer metadata than it uses, because its disk does not store it.
+     * Callable from any thread.
+     */
+    public boolean hasUnstorableMetadata() {
+        return hasUnstorableMetadata;
     }
 
     /** Handles a log message from a peer or from this node itself. */
@@ -168,12 +206,12 @@ public final class MetadataLog {
 
     /** False while too many inputs wait for the disk. */
     public boolean hasCapacity() {
-        return awaitingDisk.size() < MAX_AWAITING_DISK;
+        return saves.size() < MAX_AWAITING_DISK;
     }
 
     /** The number of inputs whose effects wait for the disk. */
     int awaitingDiskCount() {
-        return awaitingDisk.size();
+        return saves.size();
     }
 
     private boolean isValidMetadata(Bytes bytes) {
@@ -201,7 +239,7 @@ public final class MetadataLog {
      *     timeout, even if the disk hangs
      */
     public void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
-        if (!hasCapacity()) {
+        if (!hasCapacity() || saves.savingNanos() >= HUNG_SAVE_NANOS) {
             listener.accept(new ProposalResult.NotCommitted("this node's disk is not responding"));
             return;
         }
@@ -289,46 +327,29 @@ public final class MetadataLog {
 
     private void applyEffects(Effects effects) {
         ticker.wakeIfBusy();
+        updateView();
         if (effects.isEmpty()) {
             return;
         }
-        for (LogState.Write write : effects.writes()) {
-            logState = logState.with(write);
-            hasUnsavedChanges = true;
+        if (isSaveStalled()) {
+            effects.afterPersist().sends().stream()
+                    .filter(send -> send.message().isCatchUpRequest())
+                    .forEach(this::send);
+            // Messages may be lost, and unsent replies to heartbeats must not fill the queue.
+            if (saves.size() >= MAX_AWAITING_DISK / 2
+                    && effects.writes().isEmpty()
+                    && effects.afterPersist().notifications().isEmpty()) {
+                return;
+            }
         }
+        effects.writes().forEach(saves::add);
         ClusterMetadata state = stateMachine.state();
         onceDurable(() -> executeAfterPersist(effects.afterPersist(), state));
     }
 
     /** Runs the task once all earlier state changes are durable. */
     public void onceDurable(Runnable task) {
-        awaitingDisk.add(task);
-        if (!isSaving) {
-            isSaving = true;
-            saveAndRunTasks();
-        }
-    }
-
-    /**
-     * Saves any changed state, and then runs the tasks that waited for it, until no tasks remain.
-     */
-    private void saveAndRunTasks() {
-        while (!awaitingDisk.isEmpty()) {
-            List<Runnable> batch = List.copyOf(awaitingDisk);
-            awaitingDisk.clear();
-            if (hasUnsavedChanges) {
-                hasUnsavedChanges = false;
-                store.save(
-                        protocol.encode(logState),
-                        () -> {
-                            batch.forEach(Runnable::run);
-                            saveAndRunTasks();
-                        });
-                return;
-            }
-            batch.forEach(Runnable::run);
-        }
-        isSaving = false;
+        saves.onceDurable(task);
     }
 
     /**
@@ -337,17 +358,15 @@ public final class MetadataLog {
     private void executeAfterPersist(
             Effects.AfterPersist effects, @Nullable ClusterMetadata state) {
         publish(state);
-        Epoch epoch = epoch();
-        for (Effects.Send send : effects.sends()) {
-            environment.send(send.to(), new ConsensusMessage(epoch, send.message()));
-        }
+        effects.sends().forEach(this::send);
         effects.events().forEach(listener::recordEvent);
         effects.notifications().forEach(this::onNotification);
     }
 
-    private Epoch epoch() {
+    private void send(Effects.Send send) {
         ClusterMetadata state = publishedMetadata;
-        return state == null ? Epoch.FIRST : state.membership().epoch();
+        Epoch epoch = state == null ? Epoch.FIRST : state.membership().epoch();
+        environment.send(send.to(), new ConsensusMessage(epoch, send.message()));
     }
 
     private void publish(@Nullable ClusterMetadata state) {

@@ -17,12 +17,7 @@ import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
 import coterie.storage.version.Value;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +43,9 @@ public final class RingController {
     /** How long the leader tries to commit a proposal before it decides again what to propose. */
     private static final long PROPOSAL_TIMEOUT_NANOS = 5_000_000_000L;
 
+    /** How often a member that does not vote asks a voter for the leader, while it has none. */
+    private static final long LEADER_SEARCH_NANOS = 250_000_000L;
+
     private final NodeId self;
     private final MetadataLog metadataLog;
     private final RingPort port;
@@ -62,15 +60,14 @@ public final class RingController {
     private final RegionClock regionClock;
     private final long idleTickNanos;
     private final Ticker ticker;
-    private final Map<NodeId, Long> unreachableSince = new TreeMap<>();
-    private final Map<NodeId, Long> lastReportNanos = new TreeMap<>();
-    private final VoterSelector.MemberHealth memberHealth = new ObservedHealth();
+    private final ObservedMembers members;
+    private long leaderSearchNanos;
+    private int lastVoterAsked;
     private boolean isProposing;
     private long votersProposedNanos;
     private @Nullable Epoch epoch;
     private long epochSinceNanos;
     private volatile @Nullable TransferStatus progress;
-    private volatile SortedMap<NodeId, Long> unreachableNanos = Collections.emptySortedMap();
     private volatile boolean isBootstrapping;
 
     /** Must be called before the metadata log starts. */
@@ -86,6 +83,7 @@ public final class RingController {
         this.metadataLog = metadataLog;
         this.port = port;
         this.environment = environment;
+        this.members = new ObservedMembers(port, metadataLog);
         this.maxVoters = settings.voters();
         this.lease = new Lease(leaseTerm, nowNanos);
         this.renewal = new LeaseRenewal(leaseTerm, lease, environment.random());
@@ -99,6 +97,7 @@ public final class RingController {
         this.ticker = new Ticker(environment, TICK_NANOS, idleTickNanos, this::isIdle, this::tick);
         this.votersProposedNanos = nowNanos - PROPOSAL_TIMEOUT_NANOS;
         this.epochSinceNanos = nowNanos;
+        this.leaderSearchNanos = nowNanos;
         ClusterMetadata metadata = metadataLog.state();
         leaseTerm.adopt(metadata);
         this.epoch = metadata == null ? null : metadata.membership().epoch();
@@ -108,10 +107,26 @@ public final class RingController {
                         && !LogSlot.FIRST.isBefore(metadataLog.nextSlot());
         metadataLog.addMetadataListener(this::onMetadataChanged);
         metadataLog.addLeadershipListener(this::onLeadershipConfirmed);
+        metadataLog.configureElections(
+                new Candidacy(self, port::healthOf, port::isReachable), this::reportIfDue);
     }
 
     public void start() {
         ticker.tick();
+    }
+
+    /** Called when the health of any member changes, including this node's. */
+    public void onHealthChanged() {
+        updateReachability();
+        metadataLog.tick();
+    }
+
+    /** A report or its reply may have been lost with the previous connection. */
+    public void onConnected(NodeId peer) {
+        if (peer.equals(metadataLog.view().leader())) {
+            renewal.onReconnected();
+            reportIfDue();
+        }
     }
 
     public void onReachabilityChanged() {
@@ -154,7 +169,7 @@ public final class RingController {
      * reachable. Callable from any thread.
      */
     public long unreachableNanos(NodeId member) {
-        return unreachableNanos.getOrDefault(member, 0L);
+        return members.unreachableNanos(member);
     }
 
     private void onMetadataChanged(ClusterMetadata state) {
@@ -172,9 +187,24 @@ public final class RingController {
     private void tick() {
         updateReachability();
         reportIfDue();
+        searchForLeaderIfDue();
         ClusterMetadata state = metadataLog.state();
         if (state != null) {
             regionClock.tick(state.membership(), leaseTerm.nanos());
+        }
+    }
+
+    /** Only voters get heartbeats. Others may miss an election, or believe a deposed leader. */
+    private void searchForLeaderIfDue() {
+        MetadataLogView view = metadataLog.view();
+        List<NodeId> voters = view.voters();
+        if ((view.leader() == null || renewal.isLeaderSilent())
+                && !voters.isEmpty()
+                && !voters.contains(self)
+                && environment.nanos() - leaderSearchNanos >= LEADER_SEARCH_NANOS) {
+            leaderSearchNanos = environment.nanos();
+            lastVoterAsked = (lastVoterAsked + 1) % voters.size();
+            metadataLog.catchUp(voters.get(lastVoterAsked));
         }
     }
 
@@ -185,7 +215,8 @@ public final class RingController {
                 // the idle interval.
                 && leaseTerm.nanos() >= idleTickNanos * IDLE_TICKS_PER_TERM / 4
                 && !hasPendingRingWork(state.membership())
-                && unreachableSince.isEmpty()
+                && members.areAllReachable()
+                && !renewal.isLeaderSilent()
                 && !(state.supports(ClusterVersion.V0_3) && reportedClock.needsEarlyReport())
                 && lease.isValid(environment.nanos());
     }
@@ -197,23 +228,10 @@ public final class RingController {
     private void updateReachability() {
         ClusterMetadata state = metadataLog.state();
         if (state != null) {
-            Set<NodeId> members = state.membership().states().keySet();
-            unreachableSince.keySet().retainAll(members);
-            for (NodeId member : members) {
-                if (port.isReachable(member)) {
-                    unreachableSince.remove(member);
-                } else {
-                    unreachableSince.putIfAbsent(member, environment.nanos());
-                }
-            }
-            long nowNanos = environment.nanos();
-            lastReportNanos.keySet().removeAll(unreachableSince.keySet());
-            lastReportNanos
-                    .values()
-                    .removeIf(reported -> nowNanos - reported > 2 * leaseTerm.renewalNanos());
-            SortedMap<NodeId, Long> durations = new TreeMap<>();
-            unreachableSince.forEach((member, since) -> durations.put(member, nowNanos - since));
-            unreachableNanos = durations;
+            members.update(
+                    state.membership().states().keySet(),
+                    2 * leaseTerm.renewalNanos(),
+                    environment.nanos());
         }
     }
 
@@ -255,7 +273,7 @@ public final class RingController {
         ClusterMetadata state = metadataLog.state();
         if (state != null && state.membership().states().containsKey(from)) {
             grantor.onReport(from, report, environment.nanos());
-            lastReportNanos.put(from, environment.nanos());
+            members.onReport(from, environment.nanos());
             metadataLog.confirmLeadership();
         }
     }
@@ -359,42 +377,15 @@ public final class RingController {
 
     private void updateVoters(Membership membership) {
         long nowNanos = environment.nanos();
-        if (nowNanos - votersProposedNanos < PROPOSAL_TIMEOUT_NANOS) {
+        if (nowNanos - votersProposedNanos < PROPOSAL_TIMEOUT_NANOS
+                || (membership.pendingChange() == null && members.isSickDiskInEveryMajority())) {
             return;
         }
         Voters newVoters =
-                VoterSelector.selectIfChanged(
-                        membership, metadataLog.voters(), maxVoters, memberHealth);
+                VoterSelector.selectIfChanged(membership, metadataLog.voters(), maxVoters, members);
         if (newVoters != null) {
             votersProposedNanos = nowNanos;
             metadataLog.proposeVoters(newVoters, PROPOSAL_TIMEOUT_NANOS);
-        }
-    }
-
-    /** The members' health as this node observes it. */
-    private final class ObservedHealth implements VoterSelector.MemberHealth {
-
-        @Override
-        public boolean isLongUnreachable(NodeId member) {
-            Long since = unreachableSince.get(member);
-            return since != null
-                    && environment.nanos() - since > VoterSelector.MAX_UNREACHABLE_NANOS;
-        }
-
-        @Override
-        public boolean isReachable(NodeId member) {
-            return !unreachableSince.containsKey(member);
-        }
-
-        /**
-         * Known only for a member that has reported recently. Any other member may have lost its
-         * disk since, and could not vote under its old incarnation.
-         */
-        @Override
-        public long incarnationOf(NodeId member) {
-            return lastReportNanos.containsKey(member)
-                    ? metadataLog.incarnationOf(member)
-                    : Voters.UNKNOWN_INCARNATION;
         }
     }
 }

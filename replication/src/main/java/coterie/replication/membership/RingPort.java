@@ -1,5 +1,6 @@
 package coterie.replication.membership;
 
+import coterie.replication.api.Health;
 import coterie.replication.shard.ClusterClock;
 import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.Epoch;
@@ -23,6 +24,9 @@ public interface RingPort {
 
     /** Whether the failure detector considers the member reachable. */
     boolean isReachable(NodeId member);
+
+    /** See {@link ClusterView#healthOf}. */
+    Health healthOf(NodeId member);
 
     /** The node's cluster time. */
     ClusterClock clock();

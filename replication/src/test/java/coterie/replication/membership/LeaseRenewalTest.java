@@ -42,7 +42,7 @@ class LeaseRenewalTest {
 
     @Test
     void reportsThreeTimesPerTermAndEverySecondDuringRingChange() {
-        assertThat(renewal.reportIfDue(LEADER, IDLE, false, 0)).isNotNull();
+        assertThat(renewal.acceptReply(reply(requestLease(0), true))).isTrue();
         assertThat(renewal.reportIfDue(LEADER, IDLE, false, 4 * SECOND - 1)).isNull();
         assertThat(renewal.reportIfDue(LEADER, IDLE, false, 4 * SECOND)).isNotNull();
         assertThat(renewal.reportIfDue(LEADER, IDLE, true, 5 * SECOND - 1)).isNull();
@@ -58,6 +58,15 @@ class LeaseRenewalTest {
         assertThat(renewal.reportIfDue(LEADER, fetching(0, 900), true, 600 * MILLIS)).isNotNull();
         assertThat(renewal.reportIfDue(NEW_LEADER, fetching(0, 900), true, 700 * MILLIS))
                 .isNotNull();
+    }
+
+    @Test
+    void unansweredReportIsRepeatedAfterASecondOrOnANewConnection() {
+        requestLease(0);
+        assertThat(renewal.reportIfDue(LEADER, IDLE, false, SECOND - 1)).isNull();
+        assertThat(renewal.reportIfDue(LEADER, IDLE, false, SECOND)).isNotNull();
+        renewal.onReconnected();
+        assertThat(renewal.reportIfDue(LEADER, IDLE, false, SECOND)).isNotNull();
     }
 
     @Test

@@ -1,6 +1,7 @@
 package coterie.replication.membership;
 
 import coterie.consensus.Snapshot;
+import coterie.replication.api.Health;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.HostPort;
@@ -62,6 +63,7 @@ final class RingTestCluster {
     final SortedMap<NodeId, Long> diskIds = new TreeMap<>();
 
     private final SortedMap<Epoch, SortedSet<NodeId>> fetchedByEpoch = new TreeMap<>();
+    private final SortedMap<NodeId, Health> health = new TreeMap<>();
     final Set<NodeId> isolatedNodes;
     final List<Membership> membershipHistory = new ArrayList<>();
 
@@ -129,6 +131,29 @@ final class RingTestCluster {
     private byte[] disk(NodeId node) {
         return disks.computeIfAbsent(
                 node, _ -> DurableStateCodec.encode(PaxosLog.initialState(Snapshot.EMPTY, random)));
+    }
+
+    Health healthOf(NodeId node) {
+        return health.getOrDefault(node, Health.HEALTHY);
+    }
+
+    /** Makes the node's disk behave accordingly, and tells all nodes. */
+    void setHealth(NodeId node, Health newHealth) {
+        health.put(node, newHealth);
+        runningNodes
+                .values()
+                .forEach(peer -> peer.environment.post(peer.controller::onHealthChanged));
+    }
+
+    /** Ends the node's isolation, and reports its new connections to it. */
+    void reconnect(NodeId node) {
+        isolatedNodes.remove(node);
+        for (NodeId peer : runningNodes.keySet()) {
+            if (!peer.equals(node)) {
+                node(node).metadataLog.onConnected(peer);
+                node(node).controller.onConnected(peer);
+            }
+        }
     }
 
     void store(NodeId node, byte[] state) {

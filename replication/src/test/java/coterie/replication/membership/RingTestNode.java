@@ -1,6 +1,7 @@
 package coterie.replication.membership;
 
 import coterie.consensus.LogState;
+import coterie.replication.api.Health;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.shard.ClusterClock;
 import coterie.replication.shard.RingSettings;
@@ -105,12 +106,25 @@ final class RingTestNode implements MetadataLogListener, RingPort {
     }
 
     private void save(byte[] state, Runnable onDurable) {
+        long nanos =
+                healthOf(self).isDiskFault()
+                        ? 400 * RingTestCluster.MILLIS
+                        : random.nextLong(10 * RingTestCluster.MILLIS);
         environment.runAfter(
-                random.nextLong(10 * RingTestCluster.MILLIS),
+                nanos,
                 () -> {
-                    cluster.store(self, state);
-                    onDurable.run();
+                    if (!healthOf(self).isDiskUnusable()) {
+                        cluster.store(self, state);
+                        onDurable.run();
+                    } else {
+                        save(state, onDurable);
+                    }
                 });
+    }
+
+    @Override
+    public Health healthOf(NodeId member) {
+        return cluster.healthOf(member);
     }
 
     @Override
