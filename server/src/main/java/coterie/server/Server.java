@@ -9,14 +9,12 @@ import coterie.http.HttpApi;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.ReadinessGate;
 import coterie.replication.Node;
-import coterie.replication.api.Health;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.membership.DiskRegistry;
 import coterie.replication.membership.JoinCodec;
 import coterie.replication.membership.JoinHandler;
 import coterie.replication.membership.JoinResponse;
-import coterie.replication.membership.MetadataLogView;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.shard.ShardDependencies;
 import coterie.replication.transport.PeerSettings;
@@ -423,7 +421,8 @@ public final class Server {
         timeline.onStopping();
         CountDownLatch drained = new CountDownLatch(1);
         node.beginStop(drained::countDown);
-        awaitHandover(drained);
+        // Clients are still served while the peers take over this node's work.
+        boolean _ = drained.await(HANDOVER_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         gate.drain();
         http.drain();
         boolean _ = drained.await(HttpListener.RESPONSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
@@ -439,27 +438,6 @@ public final class Server {
         } finally {
             stopThreads();
         }
-    }
-
-    /** Keeps serving clients while the peers take over this node's work and its leadership. */
-    private void awaitHandover(CountDownLatch drained) throws InterruptedException {
-        long deadline = System.nanoTime() + HANDOVER_TIMEOUT.toNanos();
-        while ((drained.getCount() > 0 || isAwaitingSuccessor())
-                && System.nanoTime() - deadline < 0) {
-            Thread.sleep(2);
-        }
-    }
-
-    private boolean isAwaitingSuccessor() {
-        MetadataLogView log = node.metadataLog();
-        long otherVoters =
-                log.voters().stream()
-                        .filter(voter ->
-                                !voter.equals(id())
-                                        && node.isReachable(voter)
-                                        && node.healthOf(voter) == Health.HEALTHY)
-                        .count();
-        return id().equals(log.leader()) && 2 * otherVoters > log.voters().size();
     }
 
     /**
