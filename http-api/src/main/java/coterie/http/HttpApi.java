@@ -33,6 +33,7 @@ public final class HttpApi {
 
     private static final List<CharSequence> HEADERS =
             List.of(
+                    RoutingHeaders.CLUSTER,
                     RequestHeaders.N,
                     RequestHeaders.R,
                     RequestHeaders.W,

@@ -82,10 +82,12 @@ final class RouteTable {
     private final PrefixDeleteRoute prefixDeletes;
     private final MetadataProposer proposer;
     private final Watches watches;
+    private final RoutingHeaders routing;
 
     RouteTable(Vertx vertx, HttpApi.Dependencies dependencies, HttpEdge edge) {
         this.vertx = vertx;
         this.dependencies = dependencies;
+        this.routing = new RoutingHeaders(dependencies.cluster(), dependencies.clusterId());
         this.meter = edge.meter();
         this.routes = edge.routes();
         this.admission = edge.admission();
@@ -208,7 +210,7 @@ final class RouteTable {
         BucketRoutes buckets = new BucketRoutes(dependencies.cluster(), proposer);
         routes.at(
                 "/v1/buckets/{bucket}",
-                onGetOrHead(BUCKET_GET, buckets::get),
+                onGetOrHead(BUCKET_GET, routing.inSameCluster(buckets::get)),
                 on(PUT, BUCKET_PUT, whenReady(buckets::put)),
                 on(PATCH, BUCKET_PUT, whenReady(buckets::patch)),
                 on(DELETE, ApiOperation.BUCKET_DELETE, whenReady(buckets::delete)));
@@ -222,8 +224,11 @@ final class RouteTable {
                         dependencies.clusterId(),
                         dependencies.addresses(),
                         progress);
-        routes.at("/v1/cluster", onGetOrHead(STATUS, withoutQueryParameters(cluster::status)));
-        routes.at("/v1/cluster/ring", onGetOrHead(STATUS, cluster::ring));
+        routes.at(
+                "/v1/cluster",
+                onGetOrHead(
+                        STATUS, routing.inSameCluster(withoutQueryParameters(cluster::status))));
+        routes.at("/v1/cluster/ring", onGetOrHead(STATUS, routing.inSameCluster(cluster::ring)));
         routes.at("/v1/cluster/preference-list", onGetOrHead(STATUS, cluster::preferenceList));
 
         MemberRoutes members =
@@ -285,7 +290,16 @@ final class RouteTable {
                 on(POST, ADMIN, whenReady(withoutQueryParameters(repair::startScrub))));
         routes.at("/metrics", onGetOrHead(STATUS, withoutQueryParameters(node::metrics)));
         routes.at("/health/live", onGetOrHead(OTHER, withoutQueryParameters(node::live)));
-        routes.at("/health/ready", onGetOrHead(OTHER, withoutQueryParameters(node::ready)));
+        Consumer<HttpExchange> ready =
+                exchange -> {
+                    if (dependencies.gate().isOpen()) {
+                        routing.describeNode(exchange);
+                    }
+                    node.ready(exchange);
+                };
+        routes.at(
+                "/health/ready",
+                onGetOrHead(OTHER, routing.inSameCluster(withoutQueryParameters(ready))));
 
         byte[] openApi = openApi();
         routes.at(
@@ -355,10 +369,10 @@ final class RouteTable {
     /** Like {@link #whenReady}, for an endpoint that accepts the expiry headers. */
     private RouterBuilder.Endpoint whenReadyAllowingExpiry(RouterBuilder.Endpoint endpoint) {
         ReadinessGate gate = dependencies.gate();
-        return (exchange, target) -> {
+        return routing.inSameCluster((exchange, target) -> {
             gate.requireOpen(exchange);
             endpoint.serve(exchange, target);
-        };
+        });
     }
 
     /** Wraps an endpoint that accepts no query parameters. */

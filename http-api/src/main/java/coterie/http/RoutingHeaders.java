@@ -1,0 +1,46 @@
+package coterie.http;
+
+import coterie.http.edge.HeaderValues;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Json;
+import coterie.http.edge.Problem;
+import coterie.http.edge.RequestRejectedException;
+import coterie.http.edge.RouterBuilder;
+import coterie.replication.membership.ClusterView;
+import coterie.ring.ClusterId;
+import io.vertx.core.http.HttpHeaders;
+
+/** The headers for clients that choose their nodes themselves. */
+record RoutingHeaders(ClusterView cluster, ClusterId bootstrapId) {
+
+    static final CharSequence CLUSTER = HttpHeaders.createOptimized("Coterie-Cluster");
+
+    /**
+     * Rejects a request that names another cluster, whose member may have had this node's address.
+     * The status makes the client try another node.
+     */
+    RouterBuilder.Endpoint inSameCluster(RouterBuilder.Endpoint endpoint) {
+        return (exchange, target) -> {
+            String expected = HeaderValues.singleValue(exchange.headers(), CLUSTER);
+            if (expected != null && !isOwnId(expected)) {
+                throw new RequestRejectedException(
+                        Problem.notReady(
+                                CLUSTER
+                                        + " is '"
+                                        + expected
+                                        + "', but this node is in another cluster"));
+            }
+            endpoint.serve(exchange, target);
+        };
+    }
+
+    private boolean isOwnId(String text) {
+        ClusterId id = cluster.metadata().id();
+        return text.equals(bootstrapId.value()) || (id != null && text.equals(id.value()));
+    }
+
+    void describeNode(HttpExchange exchange) {
+        exchange.header("Coterie-Region", cluster.metadata().membership().regionOf(cluster.self()))
+                .header("Coterie-Health", Json.enumLabel(cluster.healthOf(cluster.self())));
+    }
+}

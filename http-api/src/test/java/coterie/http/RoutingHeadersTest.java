@@ -1,0 +1,34 @@
+package coterie.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+class RoutingHeadersTest {
+    @AutoClose private final ApiServer api = new ApiServer(4);
+
+    @Test
+    void readinessNamesTheRegionAndTheHealth() {
+        assertThat(api.request("GET", "/health/ready").header("Coterie-Region")).isEqualTo("home");
+        assertThat(api.request("GET", "/health/ready").header("Coterie-Health"))
+                .isEqualTo("healthy");
+    }
+
+    @Test
+    void aRequestForAnotherClusterIsRejected() {
+        String id = api.request("GET", "/v1/cluster").json().path("cluster").asText();
+        for (String path :
+                List.of(
+                        "/health/ready",
+                        "/v1/kv/b/k",
+                        "/v1/buckets/b",
+                        "/v1/cluster",
+                        "/v1/cluster/ring")) {
+            assertThat(api.request("GET", path, "Coterie-Cluster: " + id).status()).isIn(200, 404);
+            assertThat(api.request("GET", path, "Coterie-Cluster: other").text())
+                    .contains("not-ready", "'other'");
+        }
+    }
+}
