@@ -24,6 +24,7 @@ public final class Batch {
     /**
      * One request of the batch.
      *
+     * @param isRepeatable whether it can be sent twice to a bucket that keeps siblings
      * @param value the value of a put, or null
      * @param line the request as a line of NDJSON, or null if there is nothing to send
      */
@@ -32,8 +33,13 @@ public final class Batch {
             Bucket<?> bucket,
             String key,
             boolean isRead,
+            boolean isRepeatable,
             byte @Nullable [] value,
-            byte @Nullable [] line) {}
+            byte @Nullable [] line) {
+        String target() {
+            return bucket.request("GET", key).target();
+        }
+    }
 
     private final Coterie client;
     private final List<Item> items = new ArrayList<>();
@@ -77,7 +83,7 @@ public final class Batch {
     public <T> Batch delete(Bucket<T> bucket, Versioned<T> previous) {
         if (previous.version() == null) {
             // A delete without a context would also remove values written after the read.
-            items.add(new Item(bucket, previous.key(), false, null, null));
+            items.add(new Item(bucket, previous.key(), false, true, null, null));
             return this;
         }
         return append("delete", bucket, previous.key(), previous.version(), null);
@@ -96,7 +102,7 @@ public final class Batch {
         ObjectNode entry = newEntry("update", maps.bucket(), key);
         MapChanges.of(changes).addTo(entry);
         maps.bucket().expiry().addTo(entry);
-        items.add(new Item(maps.bucket(), key, false, null, (entry + "\n").getBytes(UTF_8)));
+        items.add(new Item(maps.bucket(), key, false, false, null, (entry + "\n").getBytes(UTF_8)));
         return this;
     }
 
@@ -132,6 +138,7 @@ public final class Batch {
                         bucket,
                         key,
                         entry.path("op").asText().equals("get"),
+                        !entry.has("overwrite"),
                         value,
                         (entry + "\n").getBytes(UTF_8)));
         return this;
@@ -139,7 +146,9 @@ public final class Batch {
 
     /**
      * Sends the requests, in several parts if they exceed a node's limits. Each request is retried
-     * by the same rules as outside a batch. The options of the client that created the batch apply.
+     * by the same rules as outside a batch, but overwrites, deletes without a version and updates
+     * of maps are not resent after an unknown outcome. The options of the client that created the
+     * batch apply.
      *
      * @return a result for each request, in order; check each one, because the future does not fail
      */

@@ -12,8 +12,10 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -49,19 +51,36 @@ final class BatchSender {
         this.results = new Result[items.size()];
     }
 
+    /** With direct routing, each replica gets its own keys, and the replicas work in parallel. */
     CompletableFuture<List<Result>> send() {
-        CompletableFuture<Void> sent = CompletableFuture.completedFuture(null);
-        for (List<Integer> part : splitIntoParts()) {
-            sent = sent.thenCompose(ignored -> send(part, 1));
+        // A key stays in one group even if the ring changes meanwhile, which preserves its order.
+        Map<String, String> replicas = new HashMap<>();
+        Map<String, List<Integer>> groups = new HashMap<>();
+        for (int i = 0; i < items.size(); i++) {
+            String replica =
+                    replicas.computeIfAbsent(items.get(i).target(), client::firstReplicaOf);
+            groups.computeIfAbsent(replica, url -> new ArrayList<>()).add(i);
         }
-        return sent.thenApply(ignored -> List.of(results));
+        return CompletableFuture.allOf(
+                        groups.values().stream()
+                                .map(this::sendInOrder)
+                                .toArray(CompletableFuture<?>[]::new))
+                .thenApply(ignored -> List.of(results));
     }
 
-    private List<List<Integer>> splitIntoParts() {
+    private CompletableFuture<Void> sendInOrder(List<Integer> group) {
+        CompletableFuture<Void> sent = CompletableFuture.completedFuture(null);
+        for (List<Integer> part : splitIntoParts(group)) {
+            sent = sent.thenCompose(ignored -> send(part, 1));
+        }
+        return sent;
+    }
+
+    private List<List<Integer>> splitIntoParts(List<Integer> group) {
         List<List<Integer>> parts = new ArrayList<>();
         List<Integer> part = List.of();
         long bytes = 0;
-        for (int i = 0; i < items.size(); i++) {
+        for (int i : group) {
             byte[] line = items.get(i).line();
             if (line == null) {
                 results[i] = new Result(items.get(i), List.of(), null, null);
@@ -91,11 +110,18 @@ final class BatchSender {
                 client.withTimeout(
                         client.timeout().multipliedBy(1 + part.size() / REQUESTS_PER_TIMEOUT));
         boolean isRead = part.stream().allMatch(i -> items.get(i).isRead());
-        return (isRead ? partClient.send(request, Mode.READ_ONLY) : partClient.send(request))
+        Call.Plan plan =
+                new Call.Plan(
+                        isRead ? Set.of(Mode.READ_ONLY) : Set.of(),
+                        items.get(part.get(0)).target(),
+                        () -> mayResend(part));
+        return partClient
+                .send(request, plan)
                 .handle((response, failure) ->
                         failure == null
                                 ? recordResults(part, response)
                                 : recordFailure(part, CoterieException.of(failure)))
+                .thenCompose(this::retriableRequests)
                 .thenCompose(retries ->
                         retries.isEmpty() || attempt >= client.attempts()
                                 ? CompletableFuture.completedFuture(null)
@@ -110,17 +136,51 @@ final class BatchSender {
     private List<Integer> recordFailure(List<Integer> part, CoterieException failure) {
         for (int i : part) {
             Item item = items.get(i);
-            results[i] =
+            store(
+                    i,
                     new Result(
                             item,
                             List.of(),
                             null,
-                            item.isRead() ? failure.asNotApplied() : failure);
+                            item.isRead() ? failure.asNotApplied() : failure),
+                    false);
         }
         return List.of();
     }
 
-    /** Stores the results, and returns the requests to send again. */
+    /** A write's failure does not undo an earlier attempt whose outcome is unknown. */
+    private void store(int i, Result result, boolean wasPartResent) {
+        CoterieException failure = result.failure().orElse(null);
+        Item item = items.get(i);
+        results[i] =
+                failure != null && !item.isRead() && (wasPartResent || isUnknown(i))
+                        ? new Result(item, List.of(), null, failure.asUnknown())
+                        : result;
+    }
+
+    private boolean isUnknown(int i) {
+        return results[i] != null
+                && results[i].failure().filter(CoterieException::mayHaveApplied).isPresent();
+    }
+
+    /** Whether all of these requests may be sent again after an unknown outcome. */
+    private CompletableFuture<Boolean> mayResend(List<Integer> requests) {
+        List<Item> writes =
+                requests.stream().map(items::get).filter(item -> !item.isRead()).toList();
+        CompletableFuture<Boolean> all =
+                CompletableFuture.completedFuture(writes.stream().allMatch(Item::isRepeatable));
+        for (String bucket :
+                writes.stream().map(item -> item.bucket().name()).distinct().toList()) {
+            all =
+                    all.thenCompose(isSafe ->
+                            isSafe
+                                    ? client.mayResendTo(bucket)
+                                    : CompletableFuture.completedFuture(false));
+        }
+        return all;
+    }
+
+    /** Stores the results, and returns the requests to consider for a retry. */
     private List<Integer> recordResults(List<Integer> part, Response response) {
         if (response.status() != 200) {
             return recordFailure(part, response.problem());
@@ -133,9 +193,11 @@ final class BatchSender {
                 to++;
             }
             try {
-                results[part.get(position)] =
-                        parseResult(
-                                items.get(part.get(position)), Arrays.copyOfRange(body, from, to));
+                int i = part.get(position);
+                store(
+                        i,
+                        parseResult(items.get(i), Arrays.copyOfRange(body, from, to)),
+                        response.earlierAttemptMayHaveApplied());
             } catch (IOException | UncheckedIOException e) {
                 return recordFailure(
                         part.subList(position, part.size()),
@@ -143,7 +205,16 @@ final class BatchSender {
             }
             from = Math.min(to + 1, body.length);
         }
-        return retriableRequests(part);
+        return part;
+    }
+
+    private CompletableFuture<List<Integer>> retriableRequests(List<Integer> part) {
+        return mayResend(
+                        part.stream()
+                                .filter(i -> isUnknown(i) && items.get(i).isRepeatable())
+                                .toList())
+                .exceptionally(failure -> false)
+                .thenApply(mayResend -> selectRetries(part, mayResend));
     }
 
     private static Result parseResult(Item item, byte[] line) throws IOException {
@@ -192,19 +263,20 @@ final class BatchSender {
      * A request is not retried once a later request for the same key has run, because that would
      * reorder them.
      */
-    private List<Integer> retriableRequests(List<Integer> part) {
+    private List<Integer> selectRetries(List<Integer> part, boolean mayResend) {
         List<Integer> retries = new ArrayList<>();
         Set<List<String>> keysWithLaterResult = new HashSet<>();
         for (int position = part.size() - 1; position >= 0; position--) {
             int i = part.get(position);
             List<String> key = List.of(items.get(i).bucket().name(), items.get(i).key());
+            boolean isSafe = !isUnknown(i) || (mayResend && items.get(i).isRepeatable());
             boolean canRetry =
-                    results[i]
-                            .failure()
-                            .filter(failure ->
-                                    CoterieException.isTransient(failure.status())
-                                            && !failure.mayHaveApplied())
-                            .isPresent();
+                    isSafe
+                            && results[i]
+                                    .failure()
+                                    .filter(failure ->
+                                            CoterieException.isTransient(failure.status()))
+                                    .isPresent();
             if (canRetry && !keysWithLaterResult.contains(key)) {
                 retries.add(0, i);
             } else {

@@ -29,7 +29,8 @@ public final class BlockingBucket<T> {
 
     /** See {@link Bucket#update(String, Function)}. */
     public Versioned<T> update(String key, Function<Optional<T>, T> change) {
-        return await(bucket.update(key, change));
+        return await(
+                CallingThread.<Versioned<T>>run(executor -> bucket.update(key, change, executor)));
     }
 
     /** See {@link Bucket#put(Versioned, Object)}. */

@@ -69,7 +69,7 @@ public final class BlockingCoterie implements AutoCloseable {
 
     /** See {@link Coterie#transact}. */
     public void transact(List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body) {
-        await(client.transact(keys, body));
+        await(CallingThread.<Void>run(executor -> client.transact(keys, body, executor)));
     }
 
     /** See {@link Coterie#properties}. */

@@ -30,7 +30,8 @@ public final class BlockingStrongBucket<T> {
 
     /** See {@link StrongBucket#update(String, Function)}. */
     public Versioned<T> update(String key, Function<Optional<T>, T> change) {
-        return await(bucket.update(key, change));
+        return await(
+                CallingThread.<Versioned<T>>run(executor -> bucket.update(key, change, executor)));
     }
 
     /** See {@link StrongBucket#put(Versioned, Object)}. */

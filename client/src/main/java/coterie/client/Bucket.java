@@ -4,7 +4,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -120,7 +122,13 @@ public final class Bucket<T> {
      * concurrent write becomes a sibling, which the next read merges.
      */
     public CompletableFuture<Versioned<T>> update(String key, Function<Optional<T>, T> change) {
-        return get(key).thenCompose(current -> put(current, change.apply(current.value())));
+        return update(key, change, Runnable::run);
+    }
+
+    CompletableFuture<Versioned<T>> update(
+            String key, Function<Optional<T>, T> change, Executor executor) {
+        return get(key).thenComposeAsync(
+                        current -> put(current, change.apply(current.value())), executor);
     }
 
     /**
@@ -128,7 +136,7 @@ public final class Bucket<T> {
      * siblings.
      */
     public CompletableFuture<Versioned<T>> put(Versioned<T> previous, T value) {
-        return client.send(
+        return sendRepeatable(
                         expiry.addTo(request("PUT", previous.key()))
                                 .with(CONTEXT_HEADER, previous.version())
                                 .with(OVERWRITE_HEADER, previous.version() == null ? "false" : null)
@@ -138,6 +146,11 @@ public final class Bucket<T> {
                                 previous.key(),
                                 Optional.of(value),
                                 expiry.requireExpiryApplied(response).header(CONTEXT_HEADER)));
+    }
+
+    private CompletableFuture<Response> sendRepeatable(Request write) {
+        return client.send(
+                write, new Call.Plan(Set.of(), write.target(), () -> client.mayResendTo(name)));
     }
 
     /** Writes without a read. The value becomes a sibling of any existing one. */
@@ -150,9 +163,8 @@ public final class Bucket<T> {
      * fails with the code {@code partial} if the value was stored, but too few replicas were read.
      */
     public CompletableFuture<Versioned<T>> overwrite(String key, T value) {
-        return client.send(
+        return replaceAll(
                         expiry.addTo(request("PUT", key))
-                                .with(OVERWRITE_HEADER, "true")
                                 .withBody(codec.contentType(), codec.encode(value)))
                 .thenApply(response ->
                         new Versioned<>(
@@ -163,10 +175,51 @@ public final class Bucket<T> {
 
     /** Deletes the values that a read would return. It fails like {@link #overwrite}. */
     public CompletableFuture<Versioned<T>> delete(String key) {
-        return client.send(request("DELETE", key).with(OVERWRITE_HEADER, "true"))
+        return replaceAll(request("DELETE", key))
                 .thenApply(response ->
                         new Versioned<>(
-                                key, Optional.empty(), requireAllReplaced(response.successful())));
+                                key,
+                                Optional.empty(),
+                                response.status() == 404 && isFromCoordinator(response)
+                                        ? null
+                                        : requireAllReplaced(response.successful())));
+    }
+
+    /**
+     * Reads the context first, so that the write can be resent. If the node did that read, an
+     * attempt that it ran late would replace newer values. The node still does it if this read
+     * fails, because a write needs only W.
+     */
+    private CompletableFuture<Response> replaceAll(Request write) {
+        Request blind = write.with(OVERWRITE_HEADER, "true");
+        if (!client.resendsWrites()) {
+            return client.send(blind);
+        }
+        return client.send(Request.of("HEAD", write.target()))
+                .thenCompose(read -> {
+                    String context = read.header(CONTEXT_HEADER);
+                    if (context != null) {
+                        // Many concurrent overwrites can reach the sibling limit,
+                        // which the node's own overwrite cannot.
+                        return sendRepeatable(write.with(CONTEXT_HEADER, context))
+                                .thenCompose(response ->
+                                        response.status() == 409
+                                                        && !response.earlierAttemptMayHaveApplied()
+                                                ? client.send(blind)
+                                                : CompletableFuture.completedFuture(response));
+                    }
+                    if (read.status() != 404 || !isFromCoordinator(read)) {
+                        return client.send(blind);
+                    }
+                    return write.method().equals("DELETE")
+                            ? CompletableFuture.completedFuture(read)
+                            : sendRepeatable(write.with(OVERWRITE_HEADER, "false"));
+                });
+    }
+
+    /** Tells a missing key from a proxy's 404, which the body cannot do for a HEAD request. */
+    private static boolean isFromCoordinator(Response response) {
+        return response.header("Coterie-Coordinator") != null;
     }
 
     /**
@@ -174,7 +227,8 @@ public final class Bucket<T> {
      */
     private static @Nullable String requireAllReplaced(Response response) {
         if (response.header("Coterie-Partial") != null
-                || (response.header("Coterie-Ignored") != null
+                || (response.wasRequestedWith(OVERWRITE_HEADER, "true")
+                        && response.header("Coterie-Ignored") != null
                         && response.header("Coterie-Siblings") == null)) {
             throw CoterieException.partial();
         }
@@ -187,7 +241,7 @@ public final class Bucket<T> {
             // A delete without a context would also remove values written after the read.
             return CompletableFuture.completedFuture(previous);
         }
-        return client.send(
+        return sendRepeatable(
                         request("DELETE", previous.key()).with(CONTEXT_HEADER, previous.version()))
                 .thenApply(response ->
                         new Versioned<>(

@@ -1,6 +1,7 @@
 package coterie.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.client.Routing.OtherRegions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -12,9 +13,9 @@ import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
@@ -72,6 +73,10 @@ public final class Coterie implements AutoCloseable {
         private Duration timeout = Duration.ofSeconds(10);
         private int attempts = 5;
         private boolean probesBeforeWrites;
+        private boolean isPlain;
+        private boolean isDirect;
+        private @Nullable String region;
+        private OtherRegions otherRegions = OtherRegions.NEVER;
 
         private Builder(List<String> urls) {
             this.urls = urls;
@@ -154,12 +159,58 @@ public final class Coterie implements AutoCloseable {
             return this;
         }
 
+        /**
+         * Discovers the members, and sends each request for a key straight to a replica. The given
+         * URLs serve the keys of members that the client cannot reach.
+         */
+        public Builder directRouting() {
+            isDirect = true;
+            return this;
+        }
+
+        /**
+         * Sets the region whose nodes are used. The default is that of the first URL whose node is
+         * ready.
+         */
+        public Builder region(String name) {
+            if (!name.matches("[A-Za-z0-9._-]{1,64}")) {
+                throw new IllegalArgumentException(
+                        "the region is '" + name + "', but must be 1 to 64 of A-Z a-z 0-9 . _ -");
+            }
+            region = name;
+            return this;
+        }
+
+        /**
+         * Uses other regions while no node of the client's region is ready. After each switch,
+         * sloppy and local reads may miss the client's recent writes.
+         */
+        public Builder failOverToOtherRegions() {
+            otherRegions = OtherRegions.ON_FAILURE;
+            return this;
+        }
+
+        /**
+         * Uses all URLs in rotation, whatever their regions, and skips a failed one for 5 s. There
+         * are no background probes, hedged reads or resent ordinary writes. This suits tools that
+         * should expose faults.
+         */
+        public Builder plainRotation() {
+            isPlain = true;
+            return this;
+        }
+
         /** Creates the client. It connects when it sends its first request. */
         public Coterie build() {
             RequestDispatcher.checkUrls(urls);
+            if (isPlain && (isDirect || region != null)) {
+                throw new IllegalArgumentException(
+                        "plainRotation() cannot be combined with directRouting() or region()");
+            }
+            Routing routing = new Routing(isPlain, isDirect, region, otherRegions);
             Transport transport = new Transport(HttpClients.acquire(tls, urls), maxConnections);
             return new Coterie(
-                    new RequestDispatcher(urls, transport, attempts, probesBeforeWrites),
+                    new RequestDispatcher(urls, transport, routing, attempts, probesBeforeWrites),
                     headers,
                     timeout);
         }
@@ -309,9 +360,14 @@ public final class Coterie implements AutoCloseable {
      */
     public CompletableFuture<Void> transact(
             List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body) {
+        return transact(keys, body, Runnable::run);
+    }
+
+    CompletableFuture<Void> transact(
+            List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body, Executor executor) {
         List<? extends StrongKey<?>> distinct = keys.stream().distinct().toList();
-        return RetryPauses.retryConflicts(
-                () -> TransactionScope.attempt(withoutConsistencyHeaders(), distinct, body));
+        return RetryPauses.retryConflicts(() ->
+                TransactionScope.attempt(withoutConsistencyHeaders(), distinct, body, executor));
     }
 
     /** Begins a transaction that is not retried after a conflict. See also {@link #transact}. */
@@ -334,7 +390,7 @@ public final class Coterie implements AutoCloseable {
 
     /** Sends any request of the HTTP API. An error response is returned, not thrown. */
     public CompletableFuture<Response> send(Request request) {
-        return dispatcher.send(request.withDefaults(headers), timeout, Set.of());
+        return send(request, Call.Plan.of(request));
     }
 
     CompletableFuture<Response> sendLongPoll(Request request, Duration wait) {
@@ -343,8 +399,40 @@ public final class Coterie implements AutoCloseable {
                 : withTimeout(timeout.plus(wait)).send(request, RequestDispatcher.Mode.UNQUEUED);
     }
 
-    CompletableFuture<Response> send(Request request, RequestDispatcher.Mode mode) {
-        return dispatcher.send(request.withDefaults(headers), timeout, Set.of(mode));
+    CompletableFuture<Response> send(Request request, RequestDispatcher.Mode... modes) {
+        return send(request, Call.Plan.of(request, modes));
+    }
+
+    CompletableFuture<Response> send(Request request, Call.Plan plan) {
+        return dispatcher.send(request.withDefaults(headers), timeout, plan);
+    }
+
+    boolean resendsWrites() {
+        return attempts() > 1 && !dispatcher.nodes.routing().isPlain();
+    }
+
+    /**
+     * Whether a write that names what it replaces may be repeated. With last-write-wins it would
+     * replace newer values. Properties can change, so they are read after each failure.
+     */
+    CompletableFuture<Boolean> mayResendTo(String bucket) {
+
+        Request read = Request.of("GET", "/v1/buckets/" + Request.escape(bucket));
+        return resendsWrites()
+                ? send(read, RequestDispatcher.Mode.INTERNAL)
+                        .thenApply(response ->
+                                response.successful()
+                                        .json()
+                                        .path("conflict")
+                                        .asText()
+                                        .equals("siblings"))
+                : CompletableFuture.completedFuture(false);
+    }
+
+    /** The URL of a key's first replica, or an empty string without direct routing. */
+    String firstReplicaOf(String target) {
+        List<Endpoint> replicas = dispatcher.nodes.replicasOf(target);
+        return replicas.isEmpty() ? "" : replicas.get(0).url;
     }
 
     /**
@@ -357,7 +445,8 @@ public final class Coterie implements AutoCloseable {
 
     /**
      * Closes this client and all its views, without waiting. Requests that are in flight or queued
-     * are completed, but not retried. Later requests fail with the code {@code closed}.
+     * are completed, but not retried, and keep the JVM running until then. Later requests fail with
+     * the code {@code closed}.
      */
     @Override
     public void close() {

@@ -79,6 +79,10 @@ public final class CoterieException extends RuntimeException {
         return new CoterieException(status, code, detail, false, getCause());
     }
 
+    CoterieException asUnknown() {
+        return new CoterieException(status, code, detail, true, getCause());
+    }
+
     CoterieException withCallersStack() {
         return new CoterieException(status, code, detail, mayHaveApplied, getCause());
     }

@@ -1,9 +1,12 @@
 package coterie.client;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
@@ -76,6 +79,23 @@ final class HttpClients {
         } catch (ReflectiveOperationException beforeJava21) {
             // Before Java 21, the connections close when the client is garbage collected.
         }
+    }
+
+    /** Converts a request, except for its URL. */
+    static HttpRequest.Builder template(Request request) {
+        byte[] body = request.body();
+        HttpRequest.Builder builder =
+                HttpRequest.newBuilder(URI.create("http://node" + request.target()));
+        // BodyPublishers.ofByteArray would copy a large body all at once.
+        builder.method(
+                request.method(),
+                body.length == 0
+                        ? BodyPublishers.noBody()
+                        : BodyPublishers.fromPublisher(
+                                BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body)),
+                                body.length));
+        request.headers().forEach(builder::header);
+        return builder;
     }
 
     /**

@@ -115,7 +115,7 @@ public final class Lock implements AutoCloseable {
         long sentNanos = System.nanoTime();
         return renewalClient
                 .withoutConsistencyHeaders()
-                .send(request("PUT", name, Map.of("token", token)), Mode.UNQUEUED)
+                .send(request("PUT", name, Map.of("token", token)), Mode.UNQUEUED, Mode.IDEMPOTENT)
                 .thenAccept(response -> {
                     response.successful();
                     leasedAtNanos = sentNanos;
@@ -202,7 +202,10 @@ public final class Lock implements AutoCloseable {
     public CompletableFuture<Void> release() {
         hasEnded.set(true);
         return client.withoutConsistencyHeaders()
-                .send(Request.of("DELETE", path(name) + "?token=" + token), Mode.UNQUEUED)
+                .send(
+                        Request.of("DELETE", path(name) + "?token=" + token),
+                        Mode.UNQUEUED,
+                        Mode.IDEMPOTENT)
                 .thenAccept(Response::successful);
     }
 

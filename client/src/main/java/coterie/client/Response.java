@@ -149,6 +149,21 @@ public final class Response {
         return status() == 404 && problem().code().equals("not-found");
     }
 
+    boolean wasRequestedWith(String header, String value) {
+        return httpResponse.request().headers().allValues(header).contains(value);
+    }
+
+    boolean earlierAttemptMayHaveApplied() {
+        return earlierAttemptMayHaveApplied;
+    }
+
+    Duration retryAfter() {
+        String seconds = header("Retry-After");
+        return seconds != null && seconds.matches("[0-9]{1,9}")
+                ? Duration.ofSeconds(Long.parseLong(seconds))
+                : Duration.ZERO;
+    }
+
     CoterieException problem() {
         return CoterieException.of(status(), json(), isRead, earlierAttemptMayHaveApplied);
     }

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -162,8 +163,14 @@ public final class StrongBucket<T> {
      * again, for up to about half a minute.
      */
     public CompletableFuture<Versioned<T>> update(String key, Function<Optional<T>, T> change) {
-        return RetryPauses.retryConflicts(
-                () -> get(key).thenCompose(current -> put(current, change.apply(current.value()))));
+        return update(key, change, Runnable::run);
+    }
+
+    CompletableFuture<Versioned<T>> update(
+            String key, Function<Optional<T>, T> change, Executor executor) {
+        return RetryPauses.retryConflicts(() ->
+                get(key).thenComposeAsync(
+                                current -> put(current, change.apply(current.value())), executor));
     }
 
     /**

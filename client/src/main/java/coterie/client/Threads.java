@@ -3,10 +3,13 @@ package coterie.client;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -18,11 +21,28 @@ final class Threads {
 
     private static final int PARALLELISM = Math.max(4, Runtime.getRuntime().availableProcessors());
 
+    static final int MAX_CALLBACK_THREADS = 512;
+
     /**
-     * Runs the application's callbacks. A callback may block on another future, because a
-     * ForkJoinPool then adds a thread.
+     * Runs probes, of which each node has one at a time, and the requests that bypass the queue.
      */
-    static final Executor CALLBACKS =
+    static final Executor UNQUEUED =
+            Executors.newCachedThreadPool(daemonFactory("coterie-request"));
+
+    private static final Executor CALLBACKS =
+            new ThreadPoolExecutor(
+                    0,
+                    MAX_CALLBACK_THREADS,
+                    IDLE_SECONDS,
+                    TimeUnit.SECONDS,
+                    new SynchronousQueue<>(),
+                    daemonFactory("coterie-callback"));
+
+    /**
+     * Callbacks that wait for other requests cannot deadlock here, because a ForkJoinPool then adds
+     * a thread.
+     */
+    private static final Executor EXCESS_CALLBACKS =
             new ForkJoinPool(
                     PARALLELISM, ForkJoinPool.defaultForkJoinWorkerThreadFactory, null, true);
 
@@ -66,6 +86,15 @@ final class Threads {
         return timer;
     }
 
+    /** Runs the application's code, which may block, so it gets a new thread if none is idle. */
+    static void runCallback(Runnable task) {
+        try {
+            CALLBACKS.execute(task);
+        } catch (RejectedExecutionException | OutOfMemoryError noThread) {
+            EXCESS_CALLBACKS.execute(task);
+        }
+    }
+
     /** Runs a task after a delay. The task must not block. */
     static Future<?> schedule(Duration delay, Runnable task) {
         return TIMER.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
@@ -74,7 +103,7 @@ final class Threads {
     /** Completes after a delay, on a callback thread. */
     static CompletableFuture<Void> pause(Duration delay) {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        var unused = schedule(delay, () -> CALLBACKS.execute(() -> done.complete(null)));
+        var unused = schedule(delay, () -> runCallback(() -> done.complete(null)));
         return done;
     }
 }

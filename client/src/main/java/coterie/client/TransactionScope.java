@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
@@ -32,16 +33,21 @@ public final class TransactionScope {
     }
 
     static CompletableFuture<Void> attempt(
-            Coterie client, List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body) {
+            Coterie client,
+            List<? extends StrongKey<?>> keys,
+            Consumer<TransactionScope> body,
+            Executor executor) {
         // A snapshot does not accept a fencing token. The commit carries the token, and fails if a
         // key has changed.
         return StrongBucket.snapshot(
                         client.withoutHeaders(List.of(Lock.FENCING_TOKEN_HEADER)), keys)
-                .thenCompose(snapshot -> {
-                    TransactionScope scope = new TransactionScope(keys, snapshot);
-                    body.accept(scope);
-                    return scope.commit(client);
-                });
+                .thenComposeAsync(
+                        snapshot -> {
+                            TransactionScope scope = new TransactionScope(keys, snapshot);
+                            body.accept(scope);
+                            return scope.commit(client);
+                        },
+                        executor);
     }
 
     /** Returns the key's value, or empty if it has none. */

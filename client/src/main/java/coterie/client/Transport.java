@@ -9,14 +9,14 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.PriorityBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Performs HTTP exchanges on a bounded thread pool, which also limits the number of connections.
@@ -29,18 +29,36 @@ final class Transport {
 
     private final HttpClient http;
     private final ThreadPoolExecutor workers;
-    private final ExecutorService unqueuedWorkers =
-            Executors.newCachedThreadPool(Threads.daemonFactory("coterie-request"));
+    private final int maxAccepted;
+    private final Semaphore capacity;
+    private final AtomicLong servedPosition = new AtomicLong();
+
+    @SuppressWarnings("ThreadLocalUsage") // each transport has its own queue
+    private final ThreadLocal<Long> lastPosition = ThreadLocal.withInitial(() -> 0L);
+
+    private record Queued(long position, Runnable task) implements Runnable, Comparable<Queued> {
+        @Override
+        public void run() {
+            task.run();
+        }
+
+        @Override
+        public int compareTo(Queued other) {
+            return Long.compare(position, other.position);
+        }
+    }
 
     Transport(HttpClient http, int maxConnections) {
         this.http = http;
+        this.maxAccepted = (int) Math.min(Integer.MAX_VALUE, (long) MAX_QUEUED + maxConnections);
+        this.capacity = new Semaphore(maxAccepted);
         this.workers =
                 new ThreadPoolExecutor(
                         maxConnections,
                         maxConnections,
                         Threads.IDLE_SECONDS,
                         TimeUnit.SECONDS,
-                        new LinkedBlockingQueue<>(MAX_QUEUED),
+                        new PriorityBlockingQueue<>(),
                         Threads.daemonFactory("coterie-request")) {
                     @Override
                     protected void terminated() {
@@ -55,13 +73,47 @@ final class Transport {
     }
 
     /**
+     * Reserves room for a request until {@link #onResult}, so that its retries always have room.
+     */
+    boolean tryAccept() {
+        return !isClosed() && capacity.tryAcquire();
+    }
+
+    void onResult() {
+        capacity.release();
+    }
+
+    /**
+     * Returns a new request's position in the queue. It follows only the calling thread's earlier
+     * requests, so that threads take turns, and one's backlog does not delay the others.
+     */
+    long nextPosition() {
+        long position = Math.max(lastPosition.get(), servedPosition.get()) + 1;
+        lastPosition.set(position);
+        return position;
+    }
+
+    /**
      * Runs a task that makes one exchange at a time.
      *
      * @param isQueued false for a request that must neither wait for others nor delay them
-     * @throws RejectedExecutionException if the queue is full or the transport is closed
+     * @throws RejectedExecutionException if the transport is closed
      */
-    void execute(Runnable task, boolean isQueued) {
-        (isQueued ? workers : unqueuedWorkers).execute(task);
+    void execute(Runnable task, boolean isQueued, long position) {
+        if (isClosed()) {
+            throw new RejectedExecutionException();
+        }
+        if (isQueued) {
+            workers.execute(
+                    new Queued(
+                            position,
+                            () -> {
+                                servedPosition.accumulateAndGet(position, Math::max);
+                                task.run();
+                            }));
+        } else {
+            Threads.UNQUEUED.execute(task);
+        }
     }
 
     /**
@@ -121,8 +173,14 @@ final class Transport {
     }
 
     /** Accepts no more tasks. Those that were accepted still run. */
-    void close() {
-        unqueuedWorkers.shutdown();
+    synchronized void close() {
+        if (!isClosed() && capacity.availablePermits() < maxAccepted) {
+            // All other threads are daemons, so the end of main() would drop the accepted requests.
+            Thread drain =
+                    new Thread(() -> capacity.acquireUninterruptibly(maxAccepted), "coterie-close");
+            drain.setDaemon(false);
+            drain.start();
+        }
         workers.shutdown();
     }
 }

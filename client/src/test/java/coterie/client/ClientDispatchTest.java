@@ -94,6 +94,7 @@ class ClientDispatchTest {
         Semaphore done = new Semaphore(0);
         try (Coterie client =
                 Coterie.builder(frozen, healthy)
+                        .plainRotation()
                         .maxConnections(4)
                         .timeout(Duration.ofMinutes(5))
                         .build()) {
@@ -177,7 +178,7 @@ class ClientDispatchTest {
                                     ? OVERLOADED + UNKNOWN + OVERLOADED + WRITTEN
                                     : WRITTEN);
                 });
-        try (Coterie client = Coterie.of(url)) {
+        try (Coterie client = Coterie.builder(url).plainRotation().build()) {
             Bucket<String> bucket = client.bucket("b", Codec.TEXT, String::concat);
 
             List<Batch.Result> results =

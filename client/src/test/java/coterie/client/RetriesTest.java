@@ -108,7 +108,9 @@ class RetriesTest {
                         outcomeOf(
                                 switch (kind) {
                                     case "read" -> bucket.get("k");
-                                    case "write" -> bucket.add("k", "v");
+                                    case "write" ->
+                                            client.maps("b")
+                                                    .update("k", map -> map.increment("n", 1));
                                     default -> client.strongBucket("b", Codec.TEXT).put("k", "v");
                                 }))
                 .isEqualTo(expectedOutcome);
@@ -121,6 +123,7 @@ class RetriesTest {
             nonListening.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             Bucket<String> bucket =
                     Coterie.builder("http://127.0.0.1:" + nonListening.getLocalPort(), url)
+                            .plainRotation()
                             .attempts(1)
                             .build()
                             .bucket("b", Codec.TEXT, String::concat);

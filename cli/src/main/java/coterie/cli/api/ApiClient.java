@@ -89,6 +89,7 @@ public final class ApiClient {
         return Coterie.builder(urls)
                 .timeout(DEFAULT_TIMEOUT)
                 .attempts(urls.length)
+                .plainRotation()
                 .probeBeforeWrites();
     }
 

@@ -11,6 +11,7 @@ import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.client.Codec;
 import coterie.client.Coterie;
+import coterie.client.Request;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
@@ -36,6 +37,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.DoublePredicate;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Tag;
@@ -153,11 +155,35 @@ class TlsTest {
             assertThatThrownBy(() -> serverCertificate(cluster.url(1), "TLSv1.2"))
                     .hasMessageContaining("protocol_version");
             assertSpeaksHttp2(cluster.url(1), token.strip());
+            assertDiscoversMembers(cluster, ca, root);
 
             cluster.run(2, "token", "revoke", "shop", ca, root).assertSuccess();
             await(
                     "n2 has applied the revocation",
                     () -> put.apply("carts").err().startsWith("unauthorized"));
+        }
+    }
+
+    private void assertDiscoversMembers(EmbeddedCluster cluster, String ca, String root)
+            throws Exception {
+        String token =
+                cluster.run(0, "token", "create", "app", "--role=read:carts", ca, root)
+                        .assertSuccess();
+        try (Coterie client =
+                Coterie.builder(cluster.url(0))
+                        .trust(directory.resolve("ca.pem"))
+                        .token(token)
+                        .directRouting()
+                        .build()) {
+            await(
+                    "a discovered member serves a read",
+                    () ->
+                            IntStream.range(0, 20)
+                                    .mapToObj(i ->
+                                            client.send(Request.of("GET", "/v1/kv/carts/" + i))
+                                                    .join())
+                                    .anyMatch(response ->
+                                            "n2".equals(response.header("Coterie-Coordinator"))));
         }
     }
 

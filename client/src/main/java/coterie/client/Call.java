@@ -1,0 +1,419 @@
+package coterie.client;
+
+import coterie.client.RequestDispatcher.Mode;
+import coterie.client.internal.FailureText;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.ConnectException;
+import java.net.UnknownHostException;
+import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLHandshakeException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One request across all its attempts. A slow attempt may get a second one beside it, called a
+ * hedge. The first final response wins, and an attempt that fails leaves the retry to the other.
+ */
+final class Call {
+
+    /**
+     * How a request is sent.
+     *
+     * @param routeBy the target whose replicas are preferred
+     * @param mayResend finds out whether a write that is not idempotent may be repeated anyway
+     */
+    record Plan(Set<Mode> modes, String routeBy, Supplier<CompletableFuture<Boolean>> mayResend) {
+        static Plan of(Request request, Mode... modes) {
+            return new Plan(
+                    Set.of(modes),
+                    request.target(),
+                    () -> CompletableFuture.completedFuture(false));
+        }
+    }
+
+    /** Half of the time for which the cluster deduplicates request ids. */
+    private static final Duration MAX_RETRY_WINDOW = Duration.ofMinutes(5);
+
+    /** A request fails rather than wait longer for a {@code Retry-After}. */
+    private static final Duration MAX_RETRY_AFTER = Duration.ofMinutes(1);
+
+    /** How often the node of a slow attempt is checked. */
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
+
+    /** The timeout grows by one millisecond per this many bytes of request body. */
+    private static final int MIN_UPLOAD_BYTES_PER_MILLI = 64;
+
+    private final RequestDispatcher dispatcher;
+    private final Transport transport;
+    private final NodeSelector nodes;
+    private final Request request;
+    private final HttpRequest.Builder httpRequest;
+    private final Duration timeout;
+    private final Plan plan;
+    private final boolean isRead;
+    private final boolean isQueued;
+    private final boolean isKeyRead;
+    private final int turn;
+    private final long position;
+    private final CompletableFuture<Response> result = new CompletableFuture<>();
+    private final CompletableFuture<Void> abort = new CompletableFuture<>();
+    private final long retryDeadlineNanos = System.nanoTime() + MAX_RETRY_WINDOW.toNanos();
+
+    // The rest is guarded by this.
+    private final Map<String, String> failures = new LinkedHashMap<>();
+    private final Map<Endpoint, Long> retryAfterNanos = new HashMap<>();
+    private final List<Endpoint> tried = new ArrayList<>();
+    private final Map<Endpoint, Future<?>> nextChecks = new HashMap<>();
+    private @Nullable CompletableFuture<Boolean> mayResend;
+    private boolean isHedged;
+    private boolean mayHaveApplied;
+    private boolean isFinished;
+
+    Call(RequestDispatcher dispatcher, Request request, Duration timeout, Plan plan) {
+        this.dispatcher = dispatcher;
+        this.transport = dispatcher.transport;
+        this.nodes = dispatcher.nodes;
+        this.request = request;
+        this.httpRequest = HttpClients.template(request);
+        this.timeout = timeout;
+        this.plan = plan;
+        this.isRead = request.isRead() || plan.modes().contains(Mode.READ_ONLY);
+        this.isQueued = !plan.modes().contains(Mode.UNQUEUED);
+        this.isKeyRead =
+                isRead
+                        && KeyPlacement.isForOneKey(request.target())
+                        && !request.target().contains("?");
+        this.mayHaveApplied = plan.modes().contains(Mode.SENT_BEFORE);
+        this.turn = nodes.nextTurn();
+        this.position = needsRoom() ? transport.nextPosition() : 0;
+    }
+
+    private boolean needsRoom() {
+        return isQueued && !plan.modes().contains(Mode.INTERNAL);
+    }
+
+    CompletableFuture<Response> start() {
+        if (needsRoom() && !transport.tryAccept()) {
+            return CompletableFuture.failedFuture(new CompletionException(rejection()));
+        }
+        // Only reads and unqueued requests are aborted on cancellation. Aborting another write
+        // would just leave its outcome unknown.
+        if (isRead || !isQueued) {
+            var unused = result.whenComplete((response, failure) -> abort.complete(null));
+        }
+        enqueue(this::attempt);
+        return result;
+    }
+
+    private synchronized CoterieException rejection() {
+        return transport.isClosed()
+                ? new CoterieException(0, "closed", "the client is closed", mayHaveApplied, null)
+                : new CoterieException(
+                        0,
+                        "overloaded",
+                        Transport.MAX_QUEUED + " requests already wait for a connection",
+                        mayHaveApplied,
+                        null);
+    }
+
+    private synchronized void enqueue(Runnable step) {
+        try {
+            transport.execute(() -> run(step), isQueued, position);
+        } catch (RejectedExecutionException | OutOfMemoryError e) {
+            if (!isHedged) {
+                fail(transport.isClosed() ? rejection() : e);
+            }
+            isHedged = false;
+        }
+    }
+
+    /** Whatever a step throws becomes the result, because no other step would follow. */
+    private void run(Runnable step) {
+        try {
+            if (!abort.isDone()) {
+                step.run();
+            }
+        } catch (RuntimeException | Error e) {
+            fail(e);
+        }
+        if (abort.isDone()) {
+            finish(() -> {});
+        }
+    }
+
+    private void attempt() {
+        Map<Endpoint, @Nullable Throwable> probed = new HashMap<>();
+        List<Endpoint> unidentified = nodes.unidentified();
+        Endpoint node = choose();
+        while (node != null && unidentified.contains(node) && !probed.containsKey(node)) {
+            probed.put(node, node.isIdentified() ? null : awaitProbe(node));
+            node = choose();
+        }
+        if (node == null) {
+            failForRegion();
+        } else if (begin(node)) {
+            Throwable probeFailure = probed.get(node);
+            if (probeFailure == null) {
+                sendTo(node);
+            } else {
+                onFailure(node, probeFailure, true);
+            }
+        }
+    }
+
+    private synchronized @Nullable Endpoint choose() {
+        return nodes.choose(plan.routeBy(), turn, tried);
+    }
+
+    private synchronized void failForRegion() {
+        fail(new CoterieException(0, "unreachable", nodes.describeRegions(), mayHaveApplied, null));
+    }
+
+    /** Returns why the node did not respond, or null. */
+    private @Nullable Throwable awaitProbe(Endpoint node) {
+        try {
+            node.probe().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            return null;
+        } catch (ExecutionException | TimeoutException | InterruptedException e) {
+            node.onFailure();
+            return Objects.requireNonNullElse(e.getCause(), e);
+        }
+    }
+
+    /** Counts an attempt, or postpones it until the node's {@code Retry-After}. */
+    private synchronized boolean begin(Endpoint node) {
+        long waitNanos = waitNanos(node);
+        if (waitNanos > 0) {
+            retryIn(Duration.ofNanos(waitNanos).plusMillis(1));
+            return false;
+        }
+        tried.add(node);
+        return true;
+    }
+
+    private long waitNanos(Endpoint node) {
+        return retryAfterNanos.getOrDefault(node, System.nanoTime()) - System.nanoTime();
+    }
+
+    private void sendTo(Endpoint node) {
+        boolean isProbing = needsProbe(node);
+        int connections = isQueued ? 1 : 0;
+        node.inFlight.addAndGet(connections);
+        try {
+            if (isProbing) {
+                transport.exchange(
+                        node.address(HttpRequest.newBuilder(), "/health/live"),
+                        timeout.compareTo(Endpoint.PROBE_TIMEOUT) < 0
+                                ? timeout
+                                : Endpoint.PROBE_TIMEOUT,
+                        false,
+                        abort);
+                node.onResponse();
+                isProbing = false;
+            }
+            onResponse(node, exchange(node));
+        } catch (IOException | TimeoutException e) {
+            if (!abort.isDone()) {
+                onFailure(node, e, isProbing);
+            }
+        } finally {
+            node.inFlight.addAndGet(-connections);
+        }
+    }
+
+    /** Once a frozen node has a write that is not idempotent, it cannot go to another node. */
+    private synchronized boolean needsProbe(Endpoint node) {
+        return tried.size() <= dispatcher.probedAttempts
+                && !isIdempotent()
+                && !node.hasRespondedWithin(Endpoint.PROBE_INTERVAL);
+    }
+
+    private boolean isIdempotent() {
+        return isRead || request.isIdempotent() || plan.modes().contains(Mode.IDEMPOTENT);
+    }
+
+    private HttpResponse<InputStream> exchange(Endpoint node) throws IOException, TimeoutException {
+        long startNanos = System.nanoTime();
+        if (nodes.usesProbes()) {
+            checkAfter(isQueued ? dispatcher.hedges.delay() : CHECK_INTERVAL, node);
+        }
+        try {
+            HttpResponse<InputStream> response =
+                    transport.exchange(
+                            node.address(httpRequest, request.target()),
+                            timeout.plusMillis(request.body().length / MIN_UPLOAD_BYTES_PER_MILLI),
+                            plan.modes().contains(Mode.STREAMED),
+                            abort);
+            node.onResponse();
+            if (isKeyRead) {
+                dispatcher.hedges.onRead(System.nanoTime() - startNanos);
+            }
+            return response;
+        } finally {
+            stopChecks(node);
+        }
+    }
+
+    private synchronized void checkAfter(Duration delay, Endpoint node) {
+        stopChecks(node);
+        nextChecks.put(node, Threads.schedule(delay, () -> check(node)));
+    }
+
+    private synchronized void stopChecks(Endpoint node) {
+        Future<?> check = nextChecks.remove(node);
+        if (check != null) {
+            check.cancel(false);
+        }
+    }
+
+    /**
+     * Only the read of a key is hedged for being slow. Other reads are costly, and a repeated write
+     * can leave a sibling, so they wait for evidence that the node is frozen.
+     */
+    private synchronized void check(Endpoint node) {
+        if (!nextChecks.containsKey(node) || transport.isClosed()) {
+            return;
+        }
+        Duration interval = isQueued ? CHECK_INTERVAL : Endpoint.PROBE_INTERVAL;
+        checkAfter(interval, node);
+        node.probeAtMostEvery(interval);
+        boolean isFrozen = node.isFrozen();
+        if (isHedged || !hasAttemptsLeft() || !(isKeyRead || isFrozen)) {
+            return;
+        }
+        List<Endpoint> unidentified = nodes.unidentified();
+        Endpoint other = choose();
+        if (other != null
+                && !other.equals(node)
+                && !nodes.isDown(other)
+                && !unidentified.contains(other)
+                && waitNanos(other) <= 0
+                && (isFrozen ? mayResend().getNow(false) : dispatcher.hedges.tryHedge())) {
+            isHedged = true;
+            tried.add(other);
+            enqueue(() -> sendTo(other));
+        }
+    }
+
+    private CompletableFuture<Boolean> mayResend() {
+        if (mayResend == null || mayResend.isCompletedExceptionally()) {
+            mayResend =
+                    isIdempotent()
+                            ? CompletableFuture.completedFuture(true)
+                            : plan.mayResend().get();
+        }
+        return mayResend.exceptionally(failure -> false);
+    }
+
+    private synchronized void onResponse(Endpoint node, HttpResponse<InputStream> httpResponse) {
+        Response response = new Response(httpResponse, timeout, isRead, mayHaveApplied || isHedged);
+        Runnable deliver =
+                () -> {
+                    if (!result.complete(response)) {
+                        response.discard();
+                    }
+                };
+        if (isFinished) {
+            response.discard();
+            return;
+        }
+        if (response.status() >= 500 && nodes.usesProbes()) {
+            node.probeAtMostEvery(CHECK_INTERVAL);
+        }
+        Duration wait = response.retryAfter();
+        if (CoterieException.isTransient(response.status())
+                && wait.compareTo(MAX_RETRY_AFTER) <= 0) {
+            // Retry-After applies only to this node, so another node may be tried sooner.
+            if (!wait.isZero()) {
+                retryAfterNanos.put(
+                        node,
+                        System.nanoTime()
+                                + wait.plus(RetryPauses.afterFailure(tried.size())).toNanos());
+            }
+            retryOr(response.problem(), () -> finish(deliver));
+        } else {
+            finish(deliver);
+        }
+    }
+
+    private synchronized void onFailure(Endpoint node, Throwable cause, boolean wasProbe) {
+        boolean wasNotSent =
+                wasProbe
+                        || cause instanceof ConnectException
+                        || cause instanceof HttpConnectTimeoutException
+                        || cause instanceof UnknownHostException
+                        || (cause instanceof SSLHandshakeException
+                                && FailureText.causedBy(cause, CertificateException.class));
+        node.onFailure();
+        failures.put(node.url, node.url + ": " + FailureText.of(node.url, cause));
+        CoterieException unreachable =
+                CoterieException.unreachable(
+                        String.join("; ", failures.values()),
+                        cause,
+                        mayHaveApplied || !(wasNotSent || isRead));
+        retryOr(unreachable, () -> fail(unreachable));
+    }
+
+    private void retryOr(CoterieException failure, Runnable giveUp) {
+        mayHaveApplied = failure.mayHaveApplied();
+        Duration pause = RetryPauses.afterFailure(tried.size());
+        if (isHedged) {
+            isHedged = false;
+        } else if (!hasAttemptsLeft()) {
+            giveUp.run();
+        } else if (mayHaveApplied) {
+            var unused =
+                    mayResend().thenAccept(isSafe -> run(isSafe ? () -> retryIn(pause) : giveUp));
+        } else {
+            retryIn(pause);
+        }
+    }
+
+    private boolean hasAttemptsLeft() {
+        return tried.size() < dispatcher.attempts() && retryDeadlineNanos - System.nanoTime() > 0;
+    }
+
+    private void retryIn(Duration pause) {
+        var unused = Threads.schedule(pause, () -> enqueue(this::attempt));
+    }
+
+    /** The wrapper makes the future and its dependent stages report the same exception type. */
+    private void fail(Throwable failure) {
+        finish(() -> result.completeExceptionally(new CompletionException(failure)));
+    }
+
+    private synchronized void finish(Runnable complete) {
+        if (!isFinished) {
+            isFinished = true;
+            abort.complete(null);
+            Threads.runCallback(() -> {
+                try {
+                    complete.run();
+                } finally {
+                    if (needsRoom()) {
+                        transport.onResult();
+                    }
+                }
+            });
+        }
+    }
+}

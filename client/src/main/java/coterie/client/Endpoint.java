@@ -1,0 +1,155 @@
+package coterie.client;
+
+import java.io.IOException;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** One URL, and what responses and probes have shown about the node behind it. Thread-safe. */
+final class Endpoint {
+
+    static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
+    static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
+
+    /** A node that has been silent for this long after a probe is the last choice for requests. */
+    private static final Duration SUSPECT_AFTER = Duration.ofMillis(100);
+
+    /** After this long, the requests that it holds are also sent to other nodes. */
+    private static final Duration FROZEN_AFTER = Duration.ofSeconds(1);
+
+    final String url;
+    final AtomicInteger inFlight = new AtomicInteger();
+
+    private final Transport transport;
+    private volatile @Nullable String expectedCluster;
+    private volatile @Nullable String region;
+    private volatile boolean isIdentified;
+    private volatile boolean isSick;
+    private volatile @Nullable Long failedAtNanos;
+    private volatile @Nullable Long respondedAtNanos;
+    private volatile @Nullable Long silentSinceNanos;
+    private @Nullable Long probedAtNanos;
+    private CompletableFuture<Void> probe = CompletableFuture.completedFuture(null);
+
+    Endpoint(String url, Transport transport) {
+        this.url = url.replaceFirst("/$", "");
+        this.transport = transport;
+    }
+
+    /** Marks a discovered address, which another cluster may use now or later. */
+    void expectCluster(String id) {
+        expectedCluster = id;
+    }
+
+    /** Whether the application gave this URL, or its node has confirmed the cluster's id. */
+    boolean isTrusted() {
+        return expectedCluster == null || region != null;
+    }
+
+    /** Whether a probe has ever succeeded. */
+    boolean isIdentified() {
+        return isIdentified;
+    }
+
+    /** Null before a probe, for a node before 0.5.0, and if a proxy hides the probe's route. */
+    @Nullable String region() {
+        return region;
+    }
+
+    /** Whether a request or probe has failed, and no probe has succeeded since. */
+    boolean hasFailed() {
+        return failedAtNanos != null;
+    }
+
+    boolean hasFailedWithin(Duration time) {
+        return isWithin(failedAtNanos, time);
+    }
+
+    boolean hasRespondedWithin(Duration time) {
+        return isWithin(respondedAtNanos, time);
+    }
+
+    boolean isSuspect() {
+        return !isIdentified || isSick || isSilentFor(SUSPECT_AFTER);
+    }
+
+    boolean isFrozen() {
+        return isSilentFor(FROZEN_AFTER);
+    }
+
+    private boolean isSilentFor(Duration time) {
+        Long since = silentSinceNanos;
+        return since != null && !isWithin(since, time);
+    }
+
+    private static boolean isWithin(@Nullable Long eventNanos, Duration time) {
+        return eventNanos != null && System.nanoTime() - eventNanos < time.toNanos();
+    }
+
+    void onResponse() {
+        respondedAtNanos = System.nanoTime();
+        silentSinceNanos = null;
+    }
+
+    void onFailure() {
+        failedAtNanos = System.nanoTime();
+    }
+
+    HttpRequest address(HttpRequest.Builder template, String target) throws IOException {
+        HttpRequest.Builder builder = template.copy().uri(HttpClients.uri(url, target));
+        String cluster = expectedCluster;
+        return (cluster == null ? builder : builder.setHeader("Coterie-Cluster", cluster)).build();
+    }
+
+    synchronized void probeAtMostEvery(Duration interval) {
+        if (!isWithin(probedAtNanos, interval)) {
+            var unused = probe();
+        }
+    }
+
+    /** Starts a probe unless one is running. The result fails if the node does not respond. */
+    synchronized CompletableFuture<Void> probe() {
+        if (probe.isDone()) {
+            CompletableFuture<Void> started = new CompletableFuture<>();
+            Threads.UNQUEUED.execute(() -> runProbe(started));
+            probedAtNanos = System.nanoTime();
+            probe = started;
+        }
+        return probe;
+    }
+
+    /** A probe has no access token, because a discovered address is not yet known to be a node. */
+    private void runProbe(CompletableFuture<Void> done) {
+        if (silentSinceNanos == null) {
+            silentSinceNanos = System.nanoTime();
+        }
+        try {
+            HttpRequest request = address(HttpRequest.newBuilder(), "/health/ready");
+            onProbed(transport.exchange(request, PROBE_TIMEOUT, false, new CompletableFuture<>()));
+            done.complete(null);
+        } catch (IOException | TimeoutException | RuntimeException | Error e) {
+            onFailure();
+            done.completeExceptionally(e);
+        }
+    }
+
+    private void onProbed(HttpResponse<?> response) {
+        if (CoterieException.isTransient(response.statusCode())) {
+            onFailure();
+        } else {
+            region = response.headers().firstValue("Coterie-Region").orElse(null);
+            isSick =
+                    !response.headers()
+                            .firstValue("Coterie-Health")
+                            .orElse("healthy")
+                            .equals("healthy");
+            isIdentified = true;
+            failedAtNanos = null;
+        }
+        onResponse();
+    }
+}

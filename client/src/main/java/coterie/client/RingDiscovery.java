@@ -1,0 +1,108 @@
+package coterie.client;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.client.Routing.OtherRegions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Fetches the members and the ring in the background (DeCandia et al., "Dynamo", SOSP 2007, §6.4).
+ * They only select a node, which routes the request by its own ring, so a stale copy costs a hop.
+ */
+final class RingDiscovery {
+
+    private static final Duration MAX_AGE = Duration.ofSeconds(10);
+    private static final Duration MIN_AGE = Duration.ofSeconds(1);
+
+    private final NodeSelector nodes;
+    private final Function<Request, CompletableFuture<Response>> send;
+    private final AtomicBoolean isRunning = new AtomicBoolean();
+    private volatile long fetchedAtNanos = System.nanoTime() - MAX_AGE.toNanos();
+    private volatile String epoch = "";
+    private String ringVersion = "";
+    private List<List<String>> ring = List.of();
+    private boolean hasWarned;
+
+    RingDiscovery(NodeSelector nodes, Function<Request, CompletableFuture<Response>> send) {
+        this.nodes = nodes;
+        this.send = send;
+    }
+
+    /** Fetches again, with this request's access token, if the ring is old or has another epoch. */
+    void onResponse(Request request, Response response) {
+        String reported = response.header("Coterie-Epoch");
+        Duration maxAge = reported == null || reported.equals(epoch) ? MAX_AGE : MIN_AGE;
+        if (System.nanoTime() - fetchedAtNanos >= maxAge.toNanos() && !isRunning.getAndSet(true)) {
+            String authorization = request.headers().get("Authorization");
+            var unused =
+                    get("/v1/cluster", authorization)
+                            .thenCompose(cluster ->
+                                    fetchRing(cluster, authorization)
+                                            .thenRun(() -> publish(cluster)))
+                            .whenComplete((ignored, failure) -> finish(failure));
+        }
+    }
+
+    private CompletableFuture<JsonNode> get(String target, @Nullable String authorization) {
+        return send.apply(Request.of("GET", target).with("Authorization", authorization))
+                .thenApply(response -> response.successful().json());
+    }
+
+    private CompletableFuture<Void> fetchRing(JsonNode cluster, @Nullable String authorization) {
+        String region = nodes.region();
+        // Nodes before 0.4.0 reject the parameter.
+        boolean hasRegions =
+                cluster.path("members").findValuesAsText("region").stream().distinct().count() > 1;
+        String query = hasRegions && region != null ? "?region=" + Request.escape(region) : "";
+        String scope = cluster.required("cluster").asText() + query + " ";
+        if (ringVersion.equals(scope + cluster.path("epoch").asText())) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return get("/v1/cluster/ring" + query, authorization)
+                .thenAccept(document -> {
+                    List<List<String>> partitions = new ArrayList<>();
+                    for (JsonNode partition : document.required("partitions")) {
+                        List<String> ids = new ArrayList<>();
+                        partition.path("preferenceList").forEach(id -> ids.add(id.asText()));
+                        partitions.add(ids);
+                    }
+                    ring = partitions;
+                    epoch = document.path("epoch").asText();
+                    ringVersion = scope + epoch;
+                });
+    }
+
+    private void publish(JsonNode cluster) {
+        boolean mayLeaveRegion = nodes.routing().otherRegions() != OtherRegions.NEVER;
+        Map<String, String> addresses = new HashMap<>();
+        for (JsonNode member : cluster.path("members")) {
+            if (member.path("http").isTextual()
+                    && !member.path("state").asText().equals("removed")
+                    && nodes.region() != null
+                    && (mayLeaveRegion || member.path("region").asText().equals(nodes.region()))) {
+                addresses.put(member.path("id").asText(), member.path("http").asText());
+            }
+        }
+        nodes.setMembers(cluster.path("cluster").asText(), addresses, ring);
+    }
+
+    private void finish(@Nullable Throwable failure) {
+        if (failure != null && !hasWarned && !CoterieException.hasCode(failure, "closed")) {
+            hasWarned = true;
+            System.getLogger("coterie.client")
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "cannot fetch the ring, so requests may take an extra hop: "
+                                    + failure.getMessage());
+        }
+        fetchedAtNanos = System.nanoTime();
+        isRunning.set(false);
+    }
+}

@@ -1,0 +1,153 @@
+package coterie.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Which nodes get requests. The client's timeout exceeds the test's, so waiting for it fails. */
+@Timeout(60)
+class NodeChoiceTest {
+    @AutoClose private final MockNode first = new MockNode();
+    @AutoClose private final MockNode second = new MockNode();
+    @AutoClose private Coterie client;
+    private BlockingBucket<String> bucket;
+
+    NodeChoiceTest() throws IOException {}
+
+    private Coterie.Builder both() {
+        return Coterie.builder(first.url(), second.url());
+    }
+
+    private void connect(Coterie.Builder builder) {
+        client = builder.timeout(Duration.ofMinutes(5)).build();
+        bucket = client.blocking().bucket("b", Codec.TEXT, String::concat);
+    }
+
+    private void writeUntil(BooleanSupplier condition) {
+        while (!condition.getAsBoolean()) {
+            bucket.add("k", "v");
+        }
+    }
+
+    private long shareOfTwentyWrites(MockNode node) {
+        long before = node.count("PUT");
+        IntStream.range(0, 20).forEach(i -> bucket.add("k", "v"));
+        return node.count("PUT") - before;
+    }
+
+    @Test
+    @Tag("ci")
+    void aFrozenNodeLosesItsWriteAndGetsNoOtherUntilAProbeSucceeds() {
+        connect(both());
+        writeUntil(() -> second.count("PUT") > 0);
+        second.holds = line -> true;
+        writeUntil(() -> second.count("PUT") > 1);
+
+        assertThat(shareOfTwentyWrites(second)).isZero();
+
+        second.resumed.complete(null);
+        writeUntil(() -> second.count("PUT") > 2);
+    }
+
+    @Test
+    void aSlowReadIsHedgedAlthoughItsNodeRespondsToProbes() {
+        first.holds = line -> line.contains("/kv/");
+        connect(both());
+        while (first.count("/kv/") == 0) {
+            assertThat(bucket.get("k").version()).isEqualTo("seen");
+        }
+    }
+
+    @Test
+    void hedgingIsLimitedToAShareOfTheReads() {
+        connect(both());
+        HedgeBudget budget = new HedgeBudget();
+        assertThat(Stream.generate(budget::tryHedge).limit(999).filter(granted -> granted))
+                .hasSize(HedgeBudget.MAX_BURST);
+        IntStream.range(0, HedgeBudget.READS_PER_HEDGE).forEach(i -> budget.onRead(1));
+        assertThat(Stream.generate(budget::tryHedge).limit(2)).containsExactly(true, false);
+    }
+
+    @Test
+    void aNodeWithASickDiskIsTheLastChoice() {
+        first.headers.put("Coterie-Health", "disk-hung");
+        connect(both());
+        writeUntil(() -> shareOfTwentyWrites(first) == 0);
+        second.drops = line -> true;
+        assertThat(shareOfTwentyWrites(first)).isEqualTo(20);
+    }
+
+    @Test
+    void theClientStaysInTheRegionOfItsFirstUrlEvenIfThatFails() {
+        second.headers.put("Coterie-Region", "east");
+        connect(both().attempts(2));
+        assertThat(shareOfTwentyWrites(first)).isEqualTo(20);
+        first.drops = line -> true;
+        assertThatThrownBy(() -> bucket.get("k")).hasMessageContaining("unreachable");
+        assertThat(second.count("/v1/")).isZero();
+    }
+
+    @Test
+    @Tag("ci")
+    void theClientFailsOverIfToldAndReturns() {
+        second.headers.put("Coterie-Region", "east");
+        connect(both().region("east").failOverToOtherRegions());
+        assertThat(shareOfTwentyWrites(first)).isZero();
+        second.drops = line -> true;
+        assertThat(shareOfTwentyWrites(first)).isEqualTo(20);
+        second.drops = line -> false;
+        writeUntil(() -> shareOfTwentyWrites(first) == 0);
+    }
+
+    @Test
+    void aRegionWithoutUrlsIsNamed() {
+        connect(both().region("eats"));
+        assertThatThrownBy(() -> bucket.get("k")).hasMessageContainingAll("'eats'", "is in 'home'");
+    }
+
+    @Test
+    void plainRotationUsesAllRegionsWithoutProbesOrResending() {
+        second.headers.put("Coterie-Region", "east");
+        connect(both().plainRotation());
+        assertThat(shareOfTwentyWrites(second)).isEqualTo(10);
+        first.drops = line -> true;
+        assertThatThrownBy(() -> bucket.add("k", "v")).hasMessageContaining("unreachable");
+        assertThat(first.count("GET") + second.count("GET")).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void aDiscoveredAddressGetsTheTokenOnlyIfItConfirmsTheCluster(boolean confirms) {
+        first.documents.put(
+                "/v1/cluster",
+                "{'cluster':'c','members':[{'id':'n2','region':'home','http':'"
+                        + second.address()
+                        + "'}]}");
+        first.documents.put(
+                "/v1/cluster/ring", "{'epoch':1,'partitions':[{'preferenceList':['n2']}]}");
+        if (!confirms) {
+            second.headers.clear();
+        }
+        connect(Coterie.builder(first.url()).token("secret").directRouting());
+        writeUntil(() -> second.count(confirms ? "PUT" : "/health/") > 0);
+
+        assertThat(shareOfTwentyWrites(second) > 0).isEqualTo(confirms);
+        assertThat(second.received)
+                .allSatisfy(request -> {
+                    assertThat(request.headers().getFirst("Coterie-Cluster")).isEqualTo("c");
+                    assertThat(request.headers().containsKey("Authorization"))
+                            .isEqualTo(request.line().contains("/v1/"));
+                });
+    }
+}
