@@ -262,24 +262,18 @@ public final class Engine implements StorageEngine {
 
     @Override
     public void read(Key key, Consumer<RecordLookup> listener) {
-        read(key, () -> pointReader.read(key), listener);
+        read(() -> pointReader.read(key), listener);
     }
 
     @Override
     public void readWithHints(Key key, Consumer<RecordLookup> listener) {
-        read(key, () -> pointReader.readWithHints(key), listener);
+        read(() -> pointReader.readWithHints(key), listener);
     }
 
-    private void read(
-            Key key, Supplier<@Nullable RecordLookup> read, Consumer<RecordLookup> listener) {
+    private <T> void read(Supplier<@Nullable T> read, Consumer<T> listener) {
         if (!writer.hasFailed()) {
-            runtime.read(
-                    new EngineRuntime.PointRead<>(
-                            ShardTable.RECORDS,
-                            key,
-                            read,
-                            current -> current.siblings().sizeBytes()),
-                    listener);
+            pointReader.countRead();
+            runtime.read(new EngineRuntime.PointRead<>(read), listener);
         }
     }
 
@@ -401,15 +395,9 @@ public final class Engine implements StorageEngine {
 
     @Override
     public void readRegister(Key key, RegisterReadListener listener) {
-        if (!writer.hasFailed()) {
-            runtime.read(
-                    new EngineRuntime.PointRead<>(
-                            ShardTable.REGISTERS,
-                            key,
-                            () -> pointReader.readRegister(key),
-                            rows -> rows.keyRow().sizeBytes()),
-                    rows -> listener.onRead(rows.partitionRow(), rows.keyRow()));
-        }
+        read(
+                () -> pointReader.readRegister(key),
+                rows -> listener.onRead(rows.partitionRow(), rows.keyRow()));
     }
 
     @Override
@@ -442,12 +430,7 @@ public final class Engine implements StorageEngine {
 
     @Override
     public StorageStatistics statistics() {
-        TableUsage usage;
-        try {
-            usage = tables.usage(Reader.BACKGROUND);
-        } catch (ClosedStoreException | CorruptShardException _) {
-            usage = new TableUsage(0, 0, 0);
-        }
+        TableUsage usage = tables.usage(Reader.MAILBOX);
         return new StorageStatistics(
                 buffers.recordCount(),
                 usage.usedBytes(),

@@ -3,11 +3,9 @@ package coterie.storage.core;
 import coterie.ring.Key;
 import coterie.storage.DiskProbe;
 import coterie.storage.Mailbox;
-import coterie.storage.ShardTable;
 import java.io.IOException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -100,12 +98,10 @@ public interface EngineRuntime extends Mailbox {
     /**
      * A point read of one key.
      *
-     * @param table the table to read, by record key
-     * @param read performs the read, and returns null if it cannot be served
-     * @param sizeBytes returns the size of the values in a result
+     * @param read performs the read, and returns null if it cannot be served. It may throw a {@link
+     *     WouldBlockException}
      */
-    record PointRead<T>(
-            ShardTable table, Key key, Supplier<@Nullable T> read, ToLongFunction<T> sizeBytes) {}
+    record PointRead<T>(Supplier<@Nullable T> read) {}
 
     /**
      * Waits for the writer to finish, and then stops all background work.

@@ -50,7 +50,6 @@ final class PointReader {
     }
 
     @Nullable RecordLookup read(Key key) {
-        reads.increment();
         return readRecord(key, buffers.visibleOverlays());
     }
 
@@ -82,8 +81,7 @@ final class PointReader {
      * the shard has no hints.
      */
     @Nullable RecordLookup readWithHints(Key key) {
-        reads.increment();
-        return buffers.readAtomically(() -> {
+        return buffers.readAtomicallyOnEventLoop(() -> {
             OverlayStack overlays = buffers.visibleOverlays();
             SortedSet<NodeId> targets = hintTargets(overlays);
             return targets.isEmpty()
@@ -126,9 +124,8 @@ final class PointReader {
 
     /** Reads only synced data. */
     @Nullable RegisterRowPair readRegister(Key key) {
-        reads.increment();
         PartitionId partition = partitioner.of(key);
-        return buffers.readAtomically(() -> {
+        return buffers.readAtomicallyOnEventLoop(() -> {
             OverlayStack overlays = buffers.syncedOverlays();
             return withView(view -> {
                 LayeredRows rows = new LayeredRows(overlays, view);
@@ -148,6 +145,11 @@ final class PointReader {
             log.log(System.Logger.Level.ERROR, "a hint conflicts with " + key, e);
             return SideTableReader.asUnverified(localRecord);
         }
+    }
+
+    /** Counts a read once, however often it is attempted. */
+    void countRead() {
+        reads.increment();
     }
 
     /** Returns the number of reads so far. */

@@ -97,6 +97,14 @@ public interface SortedTables extends AutoCloseable {
     View view(Reader reader);
 
     /**
+     * The view for point reads, which may throw a {@link WouldBlockException}. Its cursors can only
+     * seek.
+     */
+    default View pointReadView() {
+        return view(Reader.MAILBOX);
+    }
+
+    /**
      * Validates the pages that a cursor would follow from a key until it reaches either limit. It
      * uses the background reader's view, which must not be open.
      *
@@ -117,7 +125,10 @@ public interface SortedTables extends AutoCloseable {
      */
     void commit(Consumer<Transaction> changes) throws IOException;
 
-    /** Returns the space usage. It uses the reader's view, which must not be open. */
+    /**
+     * Returns the space usage. It uses the reader's view, which must not be open. For {@link
+     * Reader#MAILBOX}, it never waits for the disk.
+     */
     TableUsage usage(Reader reader);
 
     /**

@@ -41,7 +41,7 @@ public final class Tables {
         this.store = store;
         this.checksums = new RowChecksums(store);
         this.log = log;
-        pointReadView = new ReadView(this, store.view(Reader.MAILBOX));
+        pointReadView = new ReadView(this, store.pointReadView());
         scanView = new ReadView(this, store.view(Reader.BACKGROUND));
         writerView = new ReadView(this, store.view(Reader.WRITER));
     }
@@ -217,8 +217,8 @@ public final class Tables {
         }
     }
 
-    /** Brings the page with a row's checksum into memory. */
-    public static void loadChecksum(SortedTables.View view, ShardTable table, byte[] key) {
-        var _ = view.get(ShardTable.CHECKSUMS, ChecksumBlock.rowKey(table, key));
+    /** The key to seek among the checksums, to find that of a row. */
+    public static byte[] checksumKey(ShardTable table, byte[] key) {
+        return ChecksumBlock.rowKey(table, key);
     }
 }

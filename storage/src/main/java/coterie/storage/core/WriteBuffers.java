@@ -4,6 +4,7 @@ import coterie.storage.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.StampedLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WriteBuffers {
 
+    private static final long MAX_LOCK_WAIT_MILLIS = 5;
+
     private final boolean isUnsyncedVisible;
     private final StampedLock lock = new StampedLock();
     private final KeyedHash hash;
@@ -27,6 +30,7 @@ public final class WriteBuffers {
     private @Nullable Memtable frozen;
     private long syncedRecords;
     private volatile long visibleRecords;
+    private volatile boolean isWriterLate;
     private volatile OverlayStack synced = OverlayStack.EMPTY;
     private volatile OverlayStack visible = OverlayStack.EMPTY;
 
@@ -209,6 +213,7 @@ public final class WriteBuffers {
             change.run();
         } finally {
             lock.unlockWrite(stamp);
+            isWriterLate = false;
         }
     }
 
@@ -218,6 +223,33 @@ public final class WriteBuffers {
      * optimistic: if a group intervenes, it is repeated under a lock that blocks the writer.
      */
     <T> T readAtomically(Supplier<T> read) {
+        return readAtomically(read, false);
+    }
+
+    /**
+     * Like {@link #readAtomically}, but throws a {@link WouldBlockException} if the writer keeps
+     * its lock: with async durability, it reads the disk while it holds it.
+     */
+    <T> T readAtomicallyOnEventLoop(Supplier<T> read) {
+        return readAtomically(read, true);
+    }
+
+    private long readLockOnEventLoop() {
+        try {
+            long stamp =
+                    lock.tryReadLock(
+                            isWriterLate ? 0 : MAX_LOCK_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+            if (stamp != 0) {
+                return stamp;
+            }
+        } catch (InterruptedException e) {
+            throw new IllegalStateException("an event loop was interrupted", e);
+        }
+        isWriterLate = true;
+        throw new WouldBlockException(_ -> lock.unlockRead(lock.readLock()));
+    }
+
+    private <T> T readAtomically(Supplier<T> read, boolean isOnEventLoop) {
         long stamp = lock.tryOptimisticRead();
         if (stamp != 0) {
             T result = read.get();
@@ -225,7 +257,7 @@ public final class WriteBuffers {
                 return result;
             }
         }
-        stamp = lock.readLock();
+        stamp = isOnEventLoop ? readLockOnEventLoop() : lock.readLock();
         try {
             return read.get();
         } finally {

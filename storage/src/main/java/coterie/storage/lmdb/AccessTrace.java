@@ -104,25 +104,44 @@ final class AccessTrace implements AutoCloseable {
     Recorder recorder(int user) {
         Recorder recorder =
                 new Recorder(
-                        bytes.slice(HEADER_BYTES + 2 * user * POSITION_BYTES, 2 * POSITION_BYTES));
+                        MappedMemory.addressOf(
+                                bytes.slice(
+                                        HEADER_BYTES + 2 * user * POSITION_BYTES,
+                                        2 * POSITION_BYTES)));
         recorder.clear();
         return recorder;
     }
 
     /** The positions of one user: in the checksums, and in the table that they verify. */
-    record Recorder(ByteBuffer positions) {
+    final class Recorder {
+
+        private final long address;
+        private final ByteBuffer position = ByteBuffer.allocateDirect(POSITION_BYTES);
+        private final long positionAddress = MappedMemory.addressOf(position);
+
+        private Recorder(long address) {
+            this.address = address;
+        }
 
         void record(ShardTable table, ByteBuffer key) {
-            int offset = table == ShardTable.CHECKSUMS ? POSITION_BYTES : 0;
             int length = Math.min(MAX_KEY_BYTES, key.limit());
-            positions
-                    .put(offset, (byte) (table.number() + 1))
-                    .putChar(offset + 2, (char) length)
-                    .put(offset + KEY_OFFSET, key, 0, length);
+            position.put(0, (byte) (table.number() + 1))
+                    .putChar(2, (char) length)
+                    .put(KEY_OFFSET, key, 0, length);
+            store(table == ShardTable.CHECKSUMS ? POSITION_BYTES : 0, KEY_OFFSET + length);
         }
 
         void clear() {
-            positions.put(0, (byte) 0).put(POSITION_BYTES, (byte) 0);
+            position.put(0, (byte) 0);
+            store(0, 1);
+            store(POSITION_BYTES, 1);
+        }
+
+        /** The tables' locks keep this from running while the trace is being closed. */
+        private void store(int offset, int length) {
+            if (arena.scope().isAlive()) {
+                MappedMemory.copy(positionAddress, address + offset, length);
+            }
         }
     }
 }

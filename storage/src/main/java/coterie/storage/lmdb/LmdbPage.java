@@ -19,7 +19,7 @@ final class LmdbPage {
     /** A node's flag: its value describes a table. */
     static final int TABLE = 2;
 
-    private static final int NODE_HEADER_BYTES = 8;
+    static final int NODE_HEADER_BYTES = 8;
     private static final int MAX_KEY_BYTES = 511;
 
     private final long number;

@@ -64,11 +64,7 @@ record LmdbShard(
         }
         Prefetcher prefetcher =
                 new Prefetcher(
-                        name,
-                        tables,
-                        key -> KeyCodec.recordKey(partitioner.of(key), key),
-                        mailbox,
-                        PageFaults::hasFaultedSinceLastCheck);
+                        name, tables, key -> KeyCodec.recordKey(partitioner.of(key), key), mailbox);
         ShardThreads threads =
                 new ShardThreads(directory, mailbox, writerPermits, wallMillis, random, prefetcher);
         try {

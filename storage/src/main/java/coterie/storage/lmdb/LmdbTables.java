@@ -9,6 +9,7 @@ import coterie.storage.core.StorageSettings;
 import coterie.storage.core.TableUsage;
 import coterie.storage.lmdb.DirectoryRejectedException.Reason;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -44,7 +45,9 @@ final class LmdbTables implements SortedTables {
 
     private static final int VIEW_COUNT = Reader.values().length + Prefetcher.THREADS + 2;
 
-    /** One reader slot per view, plus spare slots for LMDB's command-line tools. */
+    /**
+     * One reader slot per view, plus slots for pinned commits and for LMDB's command-line tools.
+     */
     private static final int MAX_READERS = VIEW_COUNT + 13;
 
     private static final int MAX_TABLES = 16;
@@ -52,6 +55,7 @@ final class LmdbTables implements SortedTables {
     // Replaced by a compaction, which holds this object's monitor and the locks of all views.
     private Env<ByteBuffer> env;
     private FileChannel file;
+    private Dbi<ByteBuffer> catalogue;
     private Map<ShardTable, Dbi<ByteBuffer>> tables = new EnumMap<>(ShardTable.class);
 
     private final Map<Reader, LmdbView> viewsByReader = new EnumMap<>(Reader.class);
@@ -61,11 +65,13 @@ final class LmdbTables implements SortedTables {
 
     private final ByteBuffer keyBuffer = ByteBuffer.allocateDirect(512);
     private final AccessTrace trace;
+    private final ResidentView residentView;
     private final AccessTrace.Recorder writeTrace;
     private final long pageBytes;
     private final long mapMaxBytes;
     private volatile long mapBytes;
     private volatile long endBytes;
+    private volatile TableUsage lastUsage = new TableUsage(0, 0, 0);
     private @Nullable Observer observer;
     private boolean isClosed;
     private int activeBackups;
@@ -92,6 +98,7 @@ final class LmdbTables implements SortedTables {
         for (ShardTable table : ShardTable.values()) {
             tables.put(table, env.openDbi(table.tableName(), DbiFlags.MDB_CREATE));
         }
+        catalogue = env.openDbi((String) null);
         while (views.size() < VIEW_COUNT) {
             views.add(new LmdbView(env.txnRead(), tables, trace.recorder(views.size())));
         }
@@ -101,6 +108,8 @@ final class LmdbTables implements SortedTables {
         pageBytes = env.stat().pageSize;
         mapBytes = env.info().mapSize;
         endBytes = findEndBytes();
+        residentView = new ResidentView(view(Reader.MAILBOX));
+        showLastCommit();
     }
 
     /**
@@ -140,6 +149,26 @@ final class LmdbTables implements SortedTables {
     @Override
     public LmdbView view(Reader reader) {
         return Objects.requireNonNull(viewsByReader.get(reader));
+    }
+
+    @Override
+    public ResidentView pointReadView() {
+        return residentView;
+    }
+
+    /** Prepares all that the event loop needs, so that it does not have to call LMDB. */
+    private void showLastCommit() {
+        PinnedCommit commit = null;
+        try {
+            if (!isClosed) {
+                lastUsage = usage(Reader.COMMIT);
+                commit = PinnedCommit.open(env, catalogue);
+            }
+        } catch (LmdbException | UncheckedIOException | CorruptShardException e) {
+            LOG.log(System.Logger.Level.DEBUG, "the next read will report this error", e);
+        } finally {
+            residentView.show(commit);
+        }
     }
 
     @Override
@@ -200,8 +229,12 @@ final class LmdbTables implements SortedTables {
         return isClosed;
     }
 
-    /** Exchanges LMDB environments with {@code other}, including those that the views read. */
+    /**
+     * Exchanges LMDB environments with {@code other}, including those that the views read. The
+     * other tables can then only be closed.
+     */
     synchronized void swapEnvironments(LmdbTables other) {
+        other.residentView.show(null);
         withAllViewsLocked(() -> {
             for (int i = 0; i < VIEW_COUNT; i++) {
                 views.get(i).swapEnvironments(other.views.get(i));
@@ -213,6 +246,7 @@ final class LmdbTables implements SortedTables {
             other.file = ownFile;
             env = other.env;
             tables = other.tables;
+            catalogue = other.catalogue;
             other.env = ownEnv;
             other.tables = ownTables;
             mapBytes = other.mapBytes;
@@ -275,6 +309,8 @@ final class LmdbTables implements SortedTables {
                 throw new IOException("LMDB could not commit", e);
             } finally {
                 writeTrace.clear();
+                // A commit that reports a failure may still have taken effect.
+                showLastCommit();
             }
         }
     }
@@ -349,7 +385,12 @@ final class LmdbTables implements SortedTables {
     void withAllViewsLocked(Runnable task) {
         views.reversed().forEach(LmdbView::lock);
         try {
-            task.run();
+            residentView.suspend();
+            try {
+                task.run();
+            } finally {
+                showLastCommit();
+            }
         } finally {
             views.forEach(LmdbView::unlock);
         }
@@ -366,6 +407,7 @@ final class LmdbTables implements SortedTables {
             new WriteTransaction(transaction).put(table, key, bytes, 0, bytes.length);
             transaction.commit();
         }
+        showLastCommit();
     }
 
     @Override
@@ -384,6 +426,9 @@ final class LmdbTables implements SortedTables {
 
     @Override
     public TableUsage usage(Reader reader) {
+        if (reader == Reader.MAILBOX) {
+            return lastUsage;
+        }
         LmdbView view = view(reader);
         view.open();
         try {

@@ -25,6 +25,9 @@ import org.lmdbjava.Txn;
  */
 final class LmdbView implements SortedTables.View {
 
+    /** A value of this size fits into half a page, together with the longest key. */
+    private static final int MAX_ALWAYS_INLINE_BYTES = 1_500;
+
     private final ReentrantLock lock = new ReentrantLock();
     private Txn<ByteBuffer> transaction;
     private Map<ShardTable, Dbi<ByteBuffer>> tables;
@@ -92,10 +95,19 @@ final class LmdbView implements SortedTables.View {
     public @Nullable ByteBuffer get(ShardTable table, byte[] key) {
         try {
             trace.record(table, keyBuffer.clear().put(key).flip());
-            return table(table).get(transaction, keyBuffer);
+            ByteBuffer value = table(table).get(transaction, keyBuffer);
+            return value == null ? null : loaded(value);
         } catch (LmdbException e) {
             throw readError(e);
         }
+    }
+
+    /** LMDB does not touch a value that has pages of its own. See {@link MappedMemory}. */
+    private static ByteBuffer loaded(ByteBuffer value) {
+        if (value.remaining() > MAX_ALWAYS_INLINE_BYTES) {
+            MappedMemory.load(value);
+        }
+        return value;
     }
 
     @Override
@@ -184,7 +196,7 @@ final class LmdbView implements SortedTables.View {
 
         @Override
         public ByteBuffer value() {
-            return cursor.val();
+            return loaded(cursor.val());
         }
 
         @Override

@@ -104,10 +104,7 @@ final class ShardThreads implements EngineRuntime {
                 awaitWork(writer);
                 writerPermits.acquire();
                 try {
-                    long startNanos = System.nanoTime();
-                    boolean needsSync = writer.applyQueued();
-                    prefetcher.recordReadTime(System.nanoTime() - startNanos, 0);
-                    if (needsSync) {
+                    if (writer.applyQueued()) {
                         writer.sync();
                     }
                 } finally {
@@ -292,7 +289,7 @@ final class ShardThreads implements EngineRuntime {
 
     @Override
     public <T> void read(PointRead<T> lookup, Consumer<T> listener) {
-        prefetcher.read(lookup, listener);
+        prefetcher.read(lookup.read(), listener);
     }
 
     @Override

@@ -1,0 +1,85 @@
+package coterie.storage.lmdb;
+
+import coterie.storage.ShardTable;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.EnumMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.lmdbjava.Cursor;
+import org.lmdbjava.Dbi;
+import org.lmdbjava.Env;
+import org.lmdbjava.Txn;
+
+/**
+ * Where the trees of one commit lie in LMDB's memory map. It must be closed before the map moves.
+ *
+ * @param transaction keeps LMDB from reusing the pages
+ * @param pages the map, up to the last page in use
+ * @param roots the page number of each table's root
+ */
+record PinnedCommit(
+        Txn<ByteBuffer> transaction,
+        MemorySegment pages,
+        int pageBytes,
+        Map<ShardTable, Long> roots)
+        implements AutoCloseable {
+
+    /** The root of an empty table. */
+    static final long NO_PAGE = -1;
+
+    private static final int ROOT_OFFSET = 40;
+
+    /**
+     * Pins the last commit. Returns null if the catalogue of tables is corrupt, or if the file
+     * comes from a system with larger pages.
+     */
+    static @Nullable PinnedCommit open(Env<ByteBuffer> env, Dbi<ByteBuffer> catalogue) {
+        int pageBytes = env.stat().pageSize;
+        Txn<ByteBuffer> transaction = env.txnRead();
+        PinnedCommit commit = null;
+        try (Cursor<ByteBuffer> cursor = catalogue.openCursor(transaction)) {
+            Map<ShardTable, Long> roots = new EnumMap<>(ShardTable.class);
+            long page = 0;
+            while (cursor.next()) {
+                page = MappedMemory.addressOf(cursor.key()) & -pageBytes;
+                String name =
+                        StandardCharsets.ISO_8859_1
+                                .decode(cursor.key().slice())
+                                .toString()
+                                .replace("\0", "");
+                ByteBuffer tree = cursor.val().slice().order(ByteOrder.nativeOrder());
+                for (ShardTable table : ShardTable.values()) {
+                    if (table.tableName().equals(name)
+                            && tree.limit() == ROOT_OFFSET + Long.BYTES) {
+                        roots.put(table, tree.getLong(ROOT_OFFSET));
+                    }
+                }
+            }
+            if (roots.size() == ShardTable.values().length
+                    && pageBytes <= MappedMemory.PAGE_BYTES) {
+                // LMDB does not reveal the address of its map, but each page begins with its
+                // number.
+                long number = MappedMemory.range(page, Long.BYTES).get(ValueLayout.JAVA_LONG, 0);
+                MemorySegment pages =
+                        MappedMemory.range(
+                                page - number * pageBytes,
+                                (env.info().lastPageNumber + 1) * pageBytes);
+                commit = new PinnedCommit(transaction, pages, pageBytes, roots);
+            }
+            return commit;
+        } finally {
+            if (commit == null) {
+                transaction.close();
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        transaction.close();
+    }
+}

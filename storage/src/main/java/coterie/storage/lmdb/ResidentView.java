@@ -1,0 +1,169 @@
+package coterie.storage.lmdb;
+
+import coterie.storage.ShardTable;
+import coterie.storage.core.SortedTables;
+import coterie.storage.core.WouldBlockException;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The event loop's view of the tables, which throws a {@link WouldBlockException} instead of
+ * waiting for the disk. The thread that commits opens its transactions, because that writes to
+ * LMDB's mapped lock file.
+ */
+final class ResidentView implements SortedTables.View {
+
+    /** Other threads hold it only to replace the commit. */
+    private final ReentrantLock lock = new ReentrantLock();
+
+    private final ResidentPages residentPages = new ResidentPages();
+    private final LmdbView blockingView;
+    private @Nullable PinnedCommit commit;
+    private boolean isSuspended;
+    private volatile @Nullable Thread blockingThread;
+
+    /**
+     * @param blockingView serves the reads that only LMDB can judge, such as those of corrupt pages
+     */
+    ResidentView(LmdbView blockingView) {
+        this.blockingView = blockingView;
+    }
+
+    /** Makes later reads see this commit. Without one, they use the blocking view. */
+    void show(@Nullable PinnedCommit next) {
+        replace(next, false);
+    }
+
+    /**
+     * Releases the map until the next {@link #show}. The caller must have locked all other views.
+     */
+    void suspend() {
+        replace(null, true);
+    }
+
+    private void replace(@Nullable PinnedCommit next, boolean suspends) {
+        PinnedCommit previous;
+        lock.lock();
+        try {
+            previous = commit;
+            commit = next;
+            isSuspended = suspends;
+        } finally {
+            lock.unlock();
+        }
+        if (previous != null) {
+            previous.close();
+        }
+    }
+
+    /** Runs a read during which this view may wait for the disk. */
+    <T> @Nullable T readBlocking(Supplier<@Nullable T> read) {
+        blockingThread = Thread.currentThread();
+        try {
+            return read.get();
+        } finally {
+            blockingThread = null;
+        }
+    }
+
+    @Override
+    public void open() {
+        if (Thread.currentThread().equals(blockingThread) || !tryOpen()) {
+            blockingView.open();
+        }
+    }
+
+    /** Opens the view, unless it would be the blocking one. */
+    @SuppressWarnings("LockNotBeforeTry") // close() unlocks
+    boolean tryOpen() {
+        lock.lock();
+        if (commit != null) {
+            residentPages.setTime(System.nanoTime());
+            return true;
+        }
+        boolean mustWait = isSuspended;
+        lock.unlock();
+        if (mustWait) {
+            throw new WouldBlockException(view -> {
+                view.open();
+                view.close();
+            });
+        }
+        return false;
+    }
+
+    private boolean isBlocking() {
+        return !lock.isHeldByCurrentThread();
+    }
+
+    @Override
+    public void close() {
+        if (isBlocking()) {
+            blockingView.close();
+        } else {
+            lock.unlock();
+        }
+    }
+
+    @Override
+    public @Nullable ByteBuffer get(ShardTable table, byte[] key) {
+        return isBlocking() ? blockingView.get(table, key) : search(table, key).get();
+    }
+
+    @Override
+    public SortedTables.Cursor cursor(ShardTable table) {
+        return isBlocking() ? blockingView.cursor(table) : new SeekingCursor(table);
+    }
+
+    private TreeSearch search(ShardTable table, byte[] key) {
+        return new TreeSearch(Objects.requireNonNull(commit), residentPages, table, key);
+    }
+
+    /** A point read uses a cursor only to seek a row's checksum. */
+    private final class SeekingCursor implements SortedTables.Cursor {
+
+        private final ShardTable table;
+        private @Nullable TreeSearch position;
+
+        SeekingCursor(ShardTable table) {
+            this.table = table;
+        }
+
+        @Override
+        public boolean seek(byte[] key) {
+            position = search(table, key);
+            return position.seek();
+        }
+
+        @Override
+        public ByteBuffer key() {
+            return Objects.requireNonNull(position).key();
+        }
+
+        @Override
+        public ByteBuffer value() {
+            return Objects.requireNonNull(position).value();
+        }
+
+        @Override
+        public boolean seekBefore(byte[] key) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public boolean next() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public boolean previous() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void close() {}
+    }
+}
