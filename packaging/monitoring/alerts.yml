@@ -50,6 +50,22 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} rejects writes. Enlarge its disk, or delete values."
+      - alert: CoterieDiskSlow
+        expr: coterie_health{state="disk-slow"} == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is far slower than those of its peers. Check it, or replace the node."
+      - alert: CoterieDiskHung
+        expr: coterie_health{state="disk-hung"} == 1
+        labels: {severity: page}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} does not respond. Check it, or replace the node."
+      - alert: CoterieDiskFailed
+        expr: coterie_health{state="disk-failed"} == 1 unless ignoring (state) coterie_storage_stopped_shards > 0
+        labels: {severity: page}
+        annotations:
+          summary: "Writes to the disk of {{ $labels.instance }} fail. Check it, or replace the node."
       - alert: CoterieShardStopped
         expr: coterie_storage_stopped_shards > 0 unless coterie_storage_corrupt_shards > 0
         labels: {severity: page}

@@ -23,6 +23,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -281,6 +282,26 @@ class CommandEdgeCasesTest {
         assertThat(status.err()).contains("only to n2");
         assertThat(CliResult.run("top", "--count=1", "--interval=100ms", tunnel).err())
                 .contains("only to n2");
+    }
+
+    @Test
+    void statusDoesNotWaitForAMemberThatSentNoSafetyReport() throws IOException {
+        try (ServerSocket frozen = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+            String n2 = cluster.url(1).replace("http://", "");
+            String url =
+                    proxy(
+                            () -> 0,
+                            body ->
+                                    body.replace(n2, "127.0.0.1:" + frozen.getLocalPort())
+                                            .replace(
+                                                    "n2\",\"state\":\"ok",
+                                                    "n2\",\"state\":\"timeout"));
+
+            CliResult status = CliResult.run("status", "--url=" + url);
+
+            assertThat(status.assertSuccess()).containsPattern("n2 +no response");
+            assertThat(status.err()).as("the warning after a timeout").doesNotContain("n2");
+        }
     }
 
     @Test

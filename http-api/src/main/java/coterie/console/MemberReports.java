@@ -53,11 +53,15 @@ public final class MemberReports {
             new ConcurrentHashMap<>();
 
     /** A kind of report. Its name is part of the protocol between nodes. */
-    public record Topic<T>(String name, Class<T> type, Map<String, Object> defaultsForNewerFields) {
+    public record Topic<T>(
+            String name,
+            Class<T> type,
+            Map<String, Object> defaultsForNewerFields,
+            Duration timeout) {
 
         /** A topic whose reports have the same fields in every version. */
         public Topic(String name, Class<T> type) {
-            this(name, type, Map.of());
+            this(name, type, Map.of(), TIMEOUT);
         }
 
         /** Reads a report, and supplies the added fields that an older member omits. */
@@ -170,7 +174,7 @@ public final class MemberReports {
             reports.requestReport(
                     member,
                     topic.name(),
-                    TIMEOUT.toNanos(),
+                    topic.timeout().toNanos(),
                     report -> {
                         received.put(member, report);
                         if (pendingCount.decrementAndGet() == 0) {

@@ -1,16 +1,14 @@
 package coterie.console;
 
+import static coterie.console.MemberAssessment.pluralize;
+
 import com.fasterxml.jackson.annotation.JsonValue;
 import coterie.console.MemberReports.MemberResponse;
-import coterie.http.document.CorruptionDocument;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.StrongStatus;
-import coterie.replication.membership.ClockStatus;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
-import coterie.storage.map.IdSpace;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,7 +20,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -120,11 +117,11 @@ public record SafetyAssessment(
         reasons.addAll(regions.reasons(replicaCounts, partitions));
         replicaCounts.forEach(
                 n -> checkReplicaCount(n, ring.nonStandbyCount(), partitions, reasons));
-        // Missing members are listed first,
+        // Missing and sick members are listed first,
         // because they are the reason why other members hold hints.
         responses.entrySet().stream()
                 .filter(member -> !regions.isInUnreachableRegion(member.getKey()))
-                .sorted(Comparator.comparing(member -> !isMissing(member.getValue())))
+                .sorted(Comparator.comparing(member -> !isMissingOrSick(member.getValue())))
                 .forEach(member ->
                         checkMember(member.getKey(), member.getValue(), partitions, reasons));
         reasons.sort(Comparator.comparing(Reason::verdict).reversed());
@@ -150,7 +147,7 @@ public record SafetyAssessment(
                         replicas,
                         replica ->
                                 isMissing(responses.get(replica))
-                                        || hasStoppedShard(responses.get(replica), id)),
+                                        || cannotStore(responses.get(replica), id)),
                 names(
                         replicas,
                         replica ->
@@ -177,10 +174,18 @@ public record SafetyAssessment(
                 || (response.state() != ReplicaState.OK && response.state() != ReplicaState.FAILED);
     }
 
-    private static boolean hasStoppedShard(
+    private static boolean isMissingOrSick(MemberResponse<SafetyReport> response) {
+        SafetyReport report = response.report();
+        return report == null ? isMissing(response) : report.health().isDiskFault();
+    }
+
+    private static boolean cannotStore(
             @Nullable MemberResponse<SafetyReport> response, int partition) {
         SafetyReport report = response == null ? null : response.report();
-        return report != null && report.stoppedPartitions().contains(partition);
+        // A failure that has stopped only some shards leaves the others working.
+        return report != null
+                && ((report.health().isDiskUnusable() && report.stoppedPartitions().isEmpty())
+                        || report.stoppedPartitions().contains(partition));
     }
 
     private static void checkReplicaCount(
@@ -249,12 +254,7 @@ public record SafetyAssessment(
                         .count();
         SafetyReport report = response.report();
         if (report != null) {
-            checkCorruption(name, report, reasons);
-            checkReport(name, report, reasons);
-            report.bucketsShortOfIdSpace()
-                    .forEach(bucket -> reasons.add(idSpaceWarning(name, bucket)));
-            checkClock(
-                    name, report.clock(), text -> reasons.add(new Reason(Verdict.DEGRADED, text)));
+            MemberAssessment.check(name, report, reasons);
         } else if (isMissing(response)) {
             reasons.add(
                     new Reason(
@@ -283,139 +283,6 @@ public record SafetyAssessment(
                                     + pluralize(unverified, "partition")
                                     + ". Wait for anti-entropy repair."));
         }
-    }
-
-    private static void checkReport(String name, SafetyReport report, List<Reason> reasons) {
-        Consumer<String> reportDegraded =
-                text -> reasons.add(new Reason(Verdict.DEGRADED, name + text));
-        if (!report.ready()) {
-            reportDegraded.accept(" is starting or stopping. Wait for it.");
-        }
-        if (!report.awaitedMembers().isEmpty()) {
-            reportDegraded.accept(
-                    " runs on a copied data directory, and waits for "
-                            + String.join(", ", report.awaitedMembers())
-                            + " to confirm that it is current. Start those members, or see 'coterie trust --help'.");
-        }
-        if (!report.stoppedPartitions().isEmpty() && report.corruption().shards().isEmpty()) {
-            reportDegraded.accept(
-                    " has a shard whose disk has failed. Check the disk, then restart it.");
-        }
-        if (report.divergedUpdates() > 0) {
-            reportDegraded.accept(
-                    " rejected "
-                            + pluralize(report.divergedUpdates(), "update")
-                            + " that conflicted with its data. Keep its data directory, and report a bug.");
-        }
-        if (report.full()) {
-            reportDegraded.accept(
-                    " has a full disk and rejects writes. Add disk space, or delete data.");
-        }
-        for (HintsDocument.Target hints : report.hints()) {
-            reportDegraded.accept(
-                    " holds "
-                            + pluralize(hints.hints(), "hint")
-                            + " for "
-                            + hints.target()
-                            + ". Delivery is automatic once that member accepts writes.");
-        }
-        StrongStatus strong = report.strong();
-        if (strong.lostPartitions() > 0) {
-            reasons.add(
-                    new Reason(
-                            Verdict.AT_RISK,
-                            name
-                                    + " finds too few replicas of the strong keys in "
-                                    + pluralize(strong.lostPartitions(), "partition")
-                                    + ". Bring back the lost disks, or see 'coterie accept-loss --help'."));
-        } else if (strong.learningPartitions() > 0) {
-            reportDegraded.accept(
-                    " is fetching the strong keys of "
-                            + pluralize(strong.learningPartitions(), "partition")
-                            + ". Wait before you stop another node.");
-        }
-        if (strong.unrepairedKeys() > 0) {
-            reportDegraded.accept(
-                    " could not repair "
-                            + pluralize(strong.unrepairedKeys(), "strong key")
-                            + ". Check that all members can reach each other.");
-        }
-    }
-
-    private static Reason idSpaceWarning(String name, String bucket) {
-        return new Reason(
-                Verdict.SAFE,
-                ("A map in the bucket '%s' has used over %s%% of its space for request ids."
-                                + " The log of %s names it. Keep all members and anti-entropy repair"
-                                + " running, or spread the increments over several keys.")
-                        .formatted(bucket, IdSpace.WARNING_PERCENT, name));
-    }
-
-    private static void checkCorruption(String name, SafetyReport report, List<Reason> reasons) {
-        CorruptionDocument corruption = report.corruption();
-        String remedy =
-                corruption.waitsFor().isEmpty()
-                        ? "See its log."
-                        : "To refill it, the node waits for %s. Start or remove those members."
-                                .formatted(String.join(", ", corruption.waitsFor()));
-        for (CorruptionDocument.Shard shard : corruption.shards()) {
-            reasons.add(
-                    new Reason(
-                            Verdict.DEGRADED,
-                            "%s has a corrupt %s: %s. %s"
-                                    .formatted(name, shard.file(), shard.problem(), remedy)));
-        }
-        if (report.unrepairedRows() > 0) {
-            reasons.add(
-                    new Reason(
-                            Verdict.DEGRADED,
-                            "%s has %s. Keep the other replicas running until the repair finishes."
-                                    .formatted(
-                                            name,
-                                            pluralize(report.unrepairedRows(), "corrupt row"))));
-        }
-        if (!corruption.setAside().isEmpty()) {
-            reasons.add(
-                    new Reason(
-                            Verdict.SAFE,
-                            name
-                                    + " has set corrupt files aside in "
-                                    + String.join(", ", corruption.setAside())
-                                    + ". Check its log and disk, and delete them once the"
-                                    + " cluster is safe."));
-        }
-    }
-
-    private static void checkClock(
-            String name, ClockStatus clock, Consumer<String> reportDegraded) {
-        if (clock.missing() || clock.stale()) {
-            reportDegraded.accept(
-                    name
-                            + (clock.missing()
-                                    ? " has no cluster time, so it rejects expiry and change feeds."
-                                    : " cannot renew its cluster time.")
-                            + " Check that most members are reachable, and that their clocks agree.");
-        }
-        if (clock.stepSeconds() != 0) {
-            reportDegraded.accept(
-                    "Most clocks have stepped "
-                            + (clock.stepSeconds() > 0 ? "forward" : "back")
-                            + ", so values may expire late. If the clocks are wrong, correct them"
-                            + " within an hour, and restart no node. Otherwise wait for an hour,"
-                            + " or restart the nodes one at a time.");
-        }
-        if (clock.offsetSeconds() != 0) {
-            reportDegraded.accept(
-                    "The clock of %s is %s s %s the others. Check its time synchronisation."
-                            .formatted(
-                                    name,
-                                    Math.abs(clock.offsetSeconds()),
-                                    clock.offsetSeconds() > 0 ? "ahead of" : "behind"));
-        }
-    }
-
-    private static String pluralize(long number, String noun) {
-        return number + " " + noun + (number == 1 ? "" : "s");
     }
 
     private static Node node(NodeId id, MemberResponse<SafetyReport> response) {

@@ -2,9 +2,11 @@ package coterie.console;
 
 import coterie.http.document.CorruptionDocument;
 import coterie.http.document.HintsDocument;
+import coterie.replication.api.Health;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.membership.ClockStatus;
 import coterie.replication.repair.AntiEntropyStatus;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -38,7 +40,11 @@ public record SafetyReport(
         List<RegionStatus> regions,
         CorruptionDocument corruption,
         long unrepairedRows,
-        List<String> bucketsShortOfIdSpace) {
+        List<String> bucketsShortOfIdSpace,
+        Health health) {
+
+    /** The report needs no disk, and {@code status} must not wait long for a frozen member. */
+    private static final Duration TIMEOUT = Duration.ofMillis(1_250);
 
     public static final MemberReports.Topic<SafetyReport> TOPIC =
             new MemberReports.Topic<>(
@@ -56,5 +62,8 @@ public record SafetyReport(
                             "unrepairedRows",
                             0,
                             "bucketsShortOfIdSpace",
-                            List.of()));
+                            List.of(),
+                            "health",
+                            Health.HEALTHY),
+                    TIMEOUT);
 }

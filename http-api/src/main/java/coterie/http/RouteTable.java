@@ -272,7 +272,7 @@ final class RouteTable {
 
         NodeRoutes node =
                 new NodeRoutes(
-                        dependencies.cluster().self(),
+                        dependencies.cluster(),
                         dependencies.status(),
                         repair,
                         new StrongKeyGauges(dependencies.cluster(), dependencies.strong()),

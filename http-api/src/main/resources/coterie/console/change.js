@@ -4,7 +4,7 @@ import { sendChecked, hasRole } from "./api.js";
 import { taskHandler, card, field, h, note, options, show, table } from "./dom.js";
 import { openPlanDialog } from "./plan.js";
 import { progressCard } from "./progress.js";
-import { memberLabel } from "./words.js";
+import { memberLabel, memberState } from "./words.js";
 
 const memberPath = (/** @type {Member} */ member) => `v1/cluster/members/${member.id}`;
 const reachableStandbys = (/** @type {Cluster} */ cluster) =>
@@ -205,7 +205,7 @@ export function changeView(poll) {
       );
       const rows = cluster.members.map((member) => [
         memberLabel(member.id),
-        member.reachable ? member.state : h("span", { class: "bad" }, `${member.state}, unreachable`),
+        memberState(member),
         h("bdi", {}, member.zone),
         member.weight,
         member.partitions,

@@ -3,7 +3,7 @@
 import { fetchJson, pathOf, fetchPreferenceList } from "./api.js";
 import { card, field, h, latestOnlyLoader, note, options, show, svg, table } from "./dom.js";
 import { progressCard } from "./progress.js";
-import { formatBytes, memberColour, formatCount, formatDuration, memberLabel, zoneColour } from "./words.js";
+import { formatBytes, memberColour, formatCount, formatDuration, memberLabel, memberState, zoneColour } from "./words.js";
 
 const SIZE = 400;
 const BAND_RADIUS = 191;
@@ -100,7 +100,7 @@ function membersCard({ cluster, storage }, byZone) {
       byZone ? member.id : memberLabel(member.id),
       ...(hasRegions ? [member.region] : []),
       h("bdi", { class: byZone && `member ${zoneColour(member.zone)}` }, member.zone),
-      member.reachable ? member.state : h("span", { class: "bad" }, `${member.state}, unreachable`),
+      memberState(member),
       member.partitions,
       member.weight,
       member.id === cluster.leader ? "leader" : member.voter ? "voter" : "non-voter",

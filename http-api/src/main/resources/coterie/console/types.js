@@ -2,7 +2,7 @@
 
 /**
  * @typedef {{id: string, http: ?string, peer: ?string, zone: ?string, region: string, weight: ?number,
- *   state: string, voter: boolean, reachable: boolean, partitions: number}} Member
+ *   state: string, voter: boolean, reachable: boolean, partitions: number, health?: string | null}} Member
  * @typedef {{copiesTotal: number, copiesLeft: number, handoversLeft: number, keys: number, bytes: number,
  *   secondsLeft: ?number}} Progress
  * @typedef {{kind: string, member: string, by?: string, step: string, cancelled: boolean, progress: ?Progress,

@@ -56,6 +56,12 @@ export const zoneColour = createPalette();
 /** @param {string} id */
 export const memberLabel = (id) => h("span", { class: `member ${memberColour(id)}` }, id, " ");
 
+/** @param {Cluster["members"][number]} member */
+export function memberState({ state, reachable, health }) {
+  const condition = reachable ? (health ?? "healthy") : "unreachable";
+  return condition === "healthy" ? state : h("span", { class: "bad" }, `${state}, ${condition.replace("-", " ")}`);
+}
+
 /** @param {Cluster} cluster */
 export const maxReplicaCount = (cluster) =>
   Math.min(9, cluster.members.filter((member) => member.partitions > 0).length);

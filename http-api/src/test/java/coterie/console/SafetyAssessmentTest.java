@@ -11,6 +11,7 @@ import coterie.console.SafetyAssessment.Verdict;
 import coterie.http.document.CorruptionDocument;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.Health;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.membership.ClockStatus;
 import coterie.replication.repair.AntiEntropyStatus;
@@ -50,7 +51,8 @@ class SafetyAssessmentTest {
                 List.of(),
                 CorruptionDocument.NONE,
                 0,
-                List.of());
+                List.of(),
+                Health.HEALTHY);
     }
 
     private void setReport(String member, SafetyReport report) {
@@ -190,7 +192,8 @@ class SafetyAssessmentTest {
                         List.of(),
                         CorruptionDocument.NONE,
                         0,
-                        List.of());
+                        List.of(),
+                        Health.HEALTHY);
         NodeId self = new NodeId("n1");
 
         SafetyAssessment safety =
@@ -248,7 +251,8 @@ class SafetyAssessmentTest {
                                     List.of(),
                                     CorruptionDocument.NONE,
                                     0,
-                                    List.of()));
+                                    List.of(),
+                                    Health.HEALTHY));
                     assertVerdict(assess(3, 3), Verdict.DEGRADED, reason);
                 });
     }

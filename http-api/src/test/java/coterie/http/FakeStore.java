@@ -1,6 +1,7 @@
 package coterie.http;
 
 import coterie.replication.api.GetRequest;
+import coterie.replication.api.Health;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.KeyWrite;
 import coterie.replication.api.ListOutcome;
@@ -51,6 +52,9 @@ import org.jspecify.annotations.Nullable;
  * An in-memory store with the real causality rules. Like a shard, it responds from another thread.
  */
 public final class FakeStore implements KeyValueStore, ClusterView, ClusterChanges {
+
+    /** The health of every member. */
+    public volatile Health health = Health.HEALTHY;
 
     /** The members that run the previous release. */
     public volatile List<NodeId> previousReleaseMembers = List.of();
@@ -333,6 +337,11 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     @Override
     public long unreachableNanos(NodeId member) {
         return isReachable(member) ? 0 : 75_999_999_999L;
+    }
+
+    @Override
+    public Health healthOf(NodeId member) {
+        return health;
     }
 
     @Override

@@ -138,6 +138,7 @@ final class CorruptionWatcher {
                         .map(PartitionId::new)
                         .collect(Collectors.toSet()),
                 report.ready()
+                        && !report.health().isDiskUnusable()
                         && report.stoppedPartitions().isEmpty()
                         && report.strong().learningPartitions() == 0);
     }

@@ -2,8 +2,6 @@ package coterie.cli.monitor;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import coterie.cli.api.ApiClient;
-import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.options.DocumentCommand;
@@ -17,10 +15,11 @@ import coterie.http.document.ClusterDocument.Transfer;
 import coterie.http.document.NodeDocument;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -48,6 +47,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
 
     @Override
     public void print(ClusterDocument cluster, StandardOutput console) {
+        MemberPoll poll = new MemberPoll(cluster, memberClients());
         JsonNode safety = printHealth(console);
         console.line(
                 "cluster %s, epoch %s, %s partitions"
@@ -74,11 +74,9 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
         warnIfTooFewPartitions(cluster);
         ringChangeLines(cluster).forEach(console::line);
         console.line("");
-        Map<String, ApiClient> nodes = connect(cluster);
-        Map<String, NodeDocument> reports = fetchReports(nodes);
-        long reportedNanos = System.nanoTime();
+        Map<String, NodeDocument> reports = poll.await(silentMembers(safety));
         backlog(cluster, reports).lines().forEach(console::line);
-        forecast(cluster, nodes, reports, reportedNanos).forEach(console::line);
+        forecast(cluster, poll, reports).forEach(console::line);
         console.line("");
         new TextTable<>(List.copyOf(reports.values()))
                 .column("STORAGE", NodeDocument::id)
@@ -112,17 +110,18 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
     }
 
     /** Polls the members a second time only if there is something to repair. */
-    private List<String> forecast(
-            ClusterDocument cluster,
-            Map<String, ApiClient> nodes,
-            Map<String, NodeDocument> reports,
-            long reportedNanos) {
+    private static List<String> forecast(
+            ClusterDocument cluster, MemberPoll poll, Map<String, NodeDocument> reports) {
         List<RepairForecast.Backlog> earlier = RepairForecast.backlogs(cluster, reports);
         if (earlier.isEmpty()) {
             return List.of();
         }
-        LockSupport.parkNanos(FORECAST_INTERVAL.toNanos());
-        List<RepairForecast.Backlog> later = RepairForecast.backlogs(cluster, fetchReports(nodes));
+        long reportedNanos = poll.reportedNanos();
+        long dueNanos = reportedNanos + FORECAST_INTERVAL.toNanos();
+        while (dueNanos - System.nanoTime() > 0) {
+            LockSupport.parkNanos(dueNanos - System.nanoTime());
+        }
+        List<RepairForecast.Backlog> later = RepairForecast.backlogs(cluster, poll.repeat());
         return RepairForecast.lines(
                 earlier, later, Duration.ofNanos(System.nanoTime() - reportedNanos));
     }
@@ -209,31 +208,13 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
         return backlog;
     }
 
-    private Map<String, ApiClient> connect(ClusterDocument cluster) {
-        MemberClients clients = memberClients();
-        Map<String, ApiClient> nodes = new LinkedHashMap<>();
-        for (Member member : cluster.members()) {
-            try {
-                if (member.reachable() && member.http() != null) {
-                    nodes.put(member.id(), clients.connect(member.id(), member.http()));
-                }
-            } catch (ProblemException e) {
-                System.err.println("coterie: warning: " + e.getMessage());
-            }
-        }
-        return nodes;
-    }
-
-    /** The reports of the members that respond. */
-    private static Map<String, NodeDocument> fetchReports(Map<String, ApiClient> nodes) {
-        Map<String, NodeDocument> reports = new LinkedHashMap<>();
-        nodes.forEach((id, node) -> {
-            try {
-                reports.put(id, node.get("/v1/node").as(NodeDocument.class));
-            } catch (UnreachableException | ProblemException _) {
-                // The member is shown with "no response".
-            }
-        });
-        return reports;
+    /** The members that have just failed to respond to the node that assessed the cluster. */
+    private static Set<String> silentMembers(JsonNode safety) {
+        return safety.path("nodes")
+                .valueStream()
+                .filter(node ->
+                        Set.of("timeout", "unreachable").contains(node.path("state").asText()))
+                .map(node -> node.path("id").asText())
+                .collect(Collectors.toSet());
     }
 }

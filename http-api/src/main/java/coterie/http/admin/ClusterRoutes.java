@@ -73,6 +73,7 @@ public record ClusterRoutes(
                 .states()
                 .forEach((id, state) -> {
                     Member member = membership.member(id);
+                    boolean isReachable = id.equals(cluster.self()) || cluster.isReachable(id);
                     members.add(
                             new ClusterDocument.Member(
                                     id.value(),
@@ -83,8 +84,9 @@ public record ClusterRoutes(
                                     member == null ? null : member.weight(),
                                     Json.enumLabel(state),
                                     metadataLog.voters().contains(id),
-                                    id.equals(cluster.self()) || cluster.isReachable(id),
-                                    partitionCounts.getOrDefault(id, 0)));
+                                    isReachable,
+                                    partitionCounts.getOrDefault(id, 0),
+                                    isReachable ? Json.enumLabel(cluster.healthOf(id)) : null));
                 });
         return members;
     }

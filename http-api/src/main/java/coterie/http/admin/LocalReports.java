@@ -7,6 +7,7 @@ import coterie.console.StorageReport;
 import coterie.console.TrafficReport;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestMeter;
+import coterie.replication.api.Health;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.membership.ClusterView;
 import coterie.ring.Key;
@@ -58,11 +59,18 @@ public record LocalReports(
         reports.register(SafetyReport.TOPIC, this::safety);
         reports.register(StorageReport.TOPIC, this::storage);
         reports.register(SAMPLES, () -> onWorker(() -> samples.get().toArray(WriteSample[]::new)));
-        reports.register(BUCKETS, () -> onWorker(this::buckets));
+        reports.register(BUCKETS, () -> fromDisk(this::buckets));
     }
 
     private <T> CompletableFuture<T> onWorker(Callable<T> work) {
         return vertx.executeBlocking(work, false).toCompletionStage().toCompletableFuture();
+    }
+
+    /** Fails at once on a hung disk, so that the other members' reports are not held up. */
+    private <T> CompletableFuture<T> fromDisk(Callable<T> work) {
+        return cluster.healthOf(cluster.self()) == Health.DISK_HUNG
+                ? CompletableFuture.failedFuture(new IOException("the disk is hung"))
+                : onWorker(work);
     }
 
     private BucketNames buckets() throws IOException {
@@ -78,7 +86,7 @@ public record LocalReports(
         status.storage(
                 shards -> keys.complete(shards.stream().mapToLong(StorageStatistics::keys).sum()));
         return keys.thenCompose(count ->
-                onWorker(() ->
+                fromDisk(() ->
                         new StorageReport(
                                 status.version(), count, status.diskBytes(), status.freeBytes())));
     }
@@ -127,6 +135,7 @@ public record LocalReports(
                         .flatMap(shard -> shard.mapsShortOfIdSpace().stream())
                         .map(Key::bucket)
                         .distinct()
-                        .toList());
+                        .toList(),
+                cluster.healthOf(cluster.self()));
     }
 }

@@ -2,10 +2,12 @@ package coterie.http.admin;
 
 import coterie.http.document.NodeDocument;
 import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Json;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestMeter;
-import coterie.ring.NodeId;
+import coterie.replication.api.Health;
+import coterie.replication.membership.ClusterView;
 import coterie.storage.StorageStatistics;
 import coterie.telemetry.Meters;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -24,7 +26,7 @@ public final class NodeRoutes {
     private static final CharSequence METRICS_TYPE =
             HttpHeaders.createOptimized("text/plain; version=0.0.4; charset=utf-8");
 
-    private final NodeId self;
+    private final ClusterView cluster;
     private final NodeStatus status;
     private final RepairRoutes repairRoutes;
     private final StrongKeyGauges strongGauges;
@@ -36,14 +38,14 @@ public final class NodeRoutes {
     private volatile List<StorageStatistics> latestStatistics = List.of();
 
     public NodeRoutes(
-            NodeId self,
+            ClusterView cluster,
             NodeStatus status,
             RepairRoutes repairRoutes,
             StrongKeyGauges strongGauges,
             ReadinessGate gate,
             RequestMeter meter,
             PrometheusMeterRegistry registry) {
-        this.self = self;
+        this.cluster = cluster;
         this.status = status;
         this.repairRoutes = repairRoutes;
         this.strongGauges = strongGauges;
@@ -53,6 +55,14 @@ public final class NodeRoutes {
         this.meters = new Meters(registry);
         strongGauges.registerMetrics(meters);
         registerMetrics();
+        for (Health health : Health.values()) {
+            meters.gauge(
+                    "coterie.health",
+                    "1 for the node's current health, and 0 for the other states",
+                    () -> cluster.healthOf(cluster.self()) == health ? 1 : 0,
+                    "state",
+                    Json.enumLabel(health));
+        }
     }
 
     private void registerMetrics() {
@@ -131,7 +141,7 @@ public final class NodeRoutes {
 
     private NodeDocument node(List<StorageStatistics> shards) {
         return new NodeDocument(
-                self.value(),
+                cluster.self().value(),
                 status.version(),
                 ProcessHandle.current().pid(),
                 status.uptime().toSeconds(),

@@ -22,6 +22,11 @@ public record ClusterDocument(
         List<String> dropping,
         List<Transfer> transfers) {
 
+    /**
+     * A member as the responding node sees it.
+     *
+     * @param health null for an unreachable member, and in responses before version 0.5.0
+     */
     public record Member(
             String id,
             @Nullable String http,
@@ -32,7 +37,8 @@ public record ClusterDocument(
             String state,
             boolean voter,
             boolean reachable,
-            int partitions) {
+            int partitions,
+            @Nullable String health) {
 
         /** Releases before 0.4 report no region. */
         public Member {

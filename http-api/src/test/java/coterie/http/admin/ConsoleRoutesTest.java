@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
+import coterie.replication.api.Health;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import java.io.ByteArrayInputStream;
@@ -83,6 +84,28 @@ class ConsoleRoutesTest {
         assertThat(safety.at("/nodes/1/hints/0/oldestAgeSeconds").asInt()).isEqualTo(9);
         assertThat(safety.at("/nodes/2/state").asText()).isEqualTo("unreachable");
         assertThat(safety.at("/partitions/0/missing")).hasToString("[\"n3\"]");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "DISK_SLOW, slow, degraded",
+        "DISK_HUNG, hung, at-risk",
+        "DISK_FAILED, failed, at-risk"
+    })
+    void sickDiskIsNamedInSafetyMembersAndMetrics(Health health, String cause, String verdict) {
+        api.store.health = health;
+
+        JsonNode safety = api.request("GET", "/v1/cluster/safety").json();
+
+        assertThat(safety.get("verdict").asText()).isEqualTo(verdict);
+        assertThat(safety.findValuesAsText("text"))
+                .anyMatch(text -> text.startsWith("n1 has a " + cause + " disk"));
+        assertThat(api.request("GET", "/v1/cluster").json().at("/members/0/health").asText())
+                .isEqualTo("disk-" + cause);
+        assertThat(api.request("GET", "/metrics").text())
+                .contains(
+                        "coterie_health{state=\"disk-" + cause + "\"} 1",
+                        "coterie_health{state=\"healthy\"} 0");
     }
 
     @Test

@@ -50,7 +50,7 @@ public final class MemberReportService implements ReportService {
             NodeId member, String topic, long timeoutNanos, Consumer<Report> listener) {
         mailbox.post(() ->
                 new PeerCall(shard, member, timeoutNanos)
-                        .onlyIfResponsive()
+                        .onlyIfReachable()
                         .send(
                                 id -> new ReportRequest(id, shard.epoch(), topic),
                                 reply -> listener.accept(Report.of(reply.text())),

@@ -29,6 +29,12 @@ public final class PeerCall extends Operation<Runnable> {
         return this;
     }
 
+    /** Makes the call fail without sending if the peer is unreachable. Its disk does not matter. */
+    public PeerCall onlyIfReachable() {
+        isUnreachable |= !peer.equals(shard().self()) && !shard().isReachable(peer);
+        return this;
+    }
+
     /** Sends the request. Exactly one of the listeners is called. */
     public <R extends PeerReply> void send(
             LongFunction<? extends PeerRequest<R>> request,
