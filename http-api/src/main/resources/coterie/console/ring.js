@@ -3,7 +3,15 @@
 import { fetchJson, pathOf, fetchPreferenceList } from "./api.js";
 import { card, field, h, latestOnlyLoader, note, options, show, svg, table } from "./dom.js";
 import { progressCard } from "./progress.js";
-import { formatBytes, memberColour, formatCount, formatDuration, memberLabel, memberState, zoneColour } from "./words.js";
+import {
+  formatBytes,
+  memberColour,
+  formatCount,
+  formatDuration,
+  memberLabel,
+  memberState,
+  zoneColour,
+} from "./words.js";
 
 const SIZE = 400;
 const BAND_RADIUS = 191;
