@@ -61,12 +61,12 @@ final class MappedMemory {
      *
      * @param scratch a direct buffer of any size
      */
-    static boolean isResident(long address, long bytes, ByteBuffer scratch) {
+    static boolean isResident(long address, long bytes, ByteBuffer scratch, long scratchAddress) {
         long step = (long) scratch.capacity() * PAGE_BYTES;
         for (long from = address & -PAGE_BYTES; from < address + bytes; from += step) {
             long length = Math.min(step, address + bytes - from);
             try {
-                if ((int) MINCORE.invokeExact(from, length, addressOf(scratch)) != 0) {
+                if ((int) MINCORE.invokeExact(from, length, scratchAddress) != 0) {
                     return false;
                 }
             } catch (Throwable e) {

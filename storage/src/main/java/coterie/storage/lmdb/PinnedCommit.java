@@ -1,12 +1,15 @@
 package coterie.storage.lmdb;
 
+import com.kenai.jffi.MemoryIO;
 import coterie.storage.ShardTable;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Cursor;
@@ -20,18 +23,50 @@ import org.lmdbjava.Txn;
  * @param transaction keeps LMDB from reusing the pages
  * @param pages the map, up to the last page in use
  * @param roots the page number of each table's root
+ * @param windows overlapping buffers over the pages, because a buffer holds less than 2 GiB
  */
 record PinnedCommit(
         Txn<ByteBuffer> transaction,
         MemorySegment pages,
         int pageBytes,
-        Map<ShardTable, Long> roots)
+        Map<ShardTable, Long> roots,
+        List<ByteBuffer> windows)
         implements AutoCloseable {
 
     /** The root of an empty table. */
     static final long NO_PAGE = -1;
 
     private static final int ROOT_OFFSET = 40;
+
+    /** The distance between windows, and so the limit of a {@link #slice}. */
+    static final int WINDOW_BYTES = 1 << 30;
+
+    PinnedCommit(
+            Txn<ByteBuffer> transaction,
+            MemorySegment pages,
+            int pageBytes,
+            Map<ShardTable, Long> roots) {
+        this(transaction, pages, pageBytes, roots, windowsOver(pages));
+    }
+
+    /**
+     * A segment's own buffers check its scope at each access, which is slow until the JIT's last
+     * tier.
+     */
+    private static List<ByteBuffer> windowsOver(MemorySegment pages) {
+        List<ByteBuffer> windows = new ArrayList<>();
+        for (long offset = 0; offset < pages.byteSize(); offset += WINDOW_BYTES) {
+            int bytes = (int) Math.min(Integer.MAX_VALUE, pages.byteSize() - offset);
+            windows.add(
+                    MemoryIO.getInstance().newDirectByteBuffer(pages.address() + offset, bytes));
+        }
+        return windows;
+    }
+
+    ByteBuffer slice(long offset, int bytes) {
+        return windows.get((int) (offset / WINDOW_BYTES))
+                .slice((int) (offset % WINDOW_BYTES), bytes);
+    }
 
     /**
      * Pins the last commit. Returns null if the catalogue of tables is corrupt, or if the file

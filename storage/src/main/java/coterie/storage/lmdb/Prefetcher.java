@@ -3,10 +3,7 @@ package coterie.storage.lmdb;
 import coterie.ring.Key;
 import coterie.storage.Mailbox;
 import coterie.storage.ShardTable;
-import coterie.storage.core.SortedTables;
-import coterie.storage.core.Tables;
 import coterie.storage.core.WouldBlockException;
-import java.nio.ByteBuffer;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -33,8 +30,8 @@ final class Prefetcher {
     static final int MAX_QUEUED_READS = 16_384;
 
     /**
-     * Each attempt loads at least one row: the record, or the hint for one member. Only an invalid
-     * page needs this many. LMDB has read it by then, so the event loop can ask LMDB too.
+     * Each attempt loads at least one row: the record, or the hint for one member. If pages are
+     * evicted as fast as they are loaded, the last attempt waits for the disk.
      */
     static final int MAX_ATTEMPTS = 32;
 
@@ -48,10 +45,6 @@ final class Prefetcher {
 
     private static final System.Logger LOG = System.getLogger(Prefetcher.class.getName());
     private static final long IDLE_SECONDS = 10;
-
-    /** Written only so that the JIT compiler cannot eliminate the page accesses. */
-    @SuppressWarnings("unused")
-    private static volatile int blackhole;
 
     private final Function<Key, byte[]> keyEncoder;
     private final Mailbox mailbox;
@@ -96,7 +89,7 @@ final class Prefetcher {
             result = attempts < MAX_ATTEMPTS ? read.get() : residentView.readBlocking(read);
         } catch (WouldBlockException obstacle) {
             submit(() -> {
-                // After an error, the blocking read has the same one, and reports it.
+                // After an error, the blocking read lets LMDB decide, and reports the outcome.
                 int next = tryAwait(obstacle) ? attempts + 1 : MAX_ATTEMPTS;
                 mailbox.post(() -> attempt(read, listener, next));
             });
@@ -118,7 +111,7 @@ final class Prefetcher {
         try {
             if (residentView.tryOpen()) {
                 try {
-                    touchRow(residentView, ShardTable.RECORDS, keyEncoder.apply(key));
+                    RowPages.touchRow(residentView, ShardTable.RECORDS, keyEncoder.apply(key));
                 } finally {
                     residentView.close();
                 }
@@ -150,41 +143,6 @@ final class Prefetcher {
             return false;
         } finally {
             views.add(view);
-        }
-    }
-
-    /** The exception for a read that needs this row from the disk. */
-    static WouldBlockException pagesNeeded(ShardTable table, byte[] key) {
-        return new WouldBlockException(view -> {
-            view.open();
-            try {
-                touchRow(view, table, key);
-            } finally {
-                view.close();
-            }
-        });
-    }
-
-    /** Touches every page of a row and of its checksum. */
-    private static void touchRow(SortedTables.View view, ShardTable table, byte[] key) {
-        boolean isChecksum = table == ShardTable.CHECKSUMS;
-        if (!isChecksum) {
-            touchPages(view.get(table, key));
-        }
-        try (SortedTables.Cursor checksums = view.cursor(ShardTable.CHECKSUMS)) {
-            if (checksums.seek(isChecksum ? key : Tables.checksumKey(table, key))) {
-                touchPages(checksums.value());
-            }
-        }
-    }
-
-    private static void touchPages(@Nullable ByteBuffer value) {
-        if (value != null && value.limit() > 0) {
-            int sum = value.get(value.limit() - 1);
-            for (int offset = 0; offset < value.limit(); offset += MappedMemory.PAGE_BYTES) {
-                sum += value.get(offset);
-            }
-            blackhole = sum;
         }
     }
 

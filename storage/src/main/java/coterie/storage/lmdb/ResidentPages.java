@@ -13,6 +13,7 @@ final class ResidentPages implements TreeSearch.Residency {
     private static final int SLOTS = 1_024;
 
     private final ByteBuffer scratch = ByteBuffer.allocateDirect(256);
+    private final long scratchAddress = MappedMemory.addressOf(scratch);
     private final long[] addresses = new long[SLOTS];
     private final long[] checkedNanos = new long[SLOTS];
     private long nowNanos;
@@ -25,11 +26,11 @@ final class ResidentPages implements TreeSearch.Residency {
     @Override
     public boolean contains(long address, long bytes) {
         if (bytes > MappedMemory.PAGE_BYTES) {
-            return MappedMemory.isResident(address, bytes, scratch);
+            return MappedMemory.isResident(address, bytes, scratch, scratchAddress);
         }
         int slot = (int) (address / MappedMemory.PAGE_BYTES) & (SLOTS - 1);
         if (addresses[slot] != address || nowNanos - checkedNanos[slot] > VALID_NANOS) {
-            if (!MappedMemory.isResident(address, bytes, scratch)) {
+            if (!MappedMemory.isResident(address, bytes, scratch, scratchAddress)) {
                 return false;
             }
             addresses[slot] = address;

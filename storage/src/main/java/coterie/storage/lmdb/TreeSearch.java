@@ -4,6 +4,7 @@ import static coterie.storage.lmdb.LmdbPage.HEADER_BYTES;
 import static coterie.storage.lmdb.LmdbPage.NODE_HEADER_BYTES;
 
 import coterie.storage.ShardTable;
+import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.WouldBlockException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -142,7 +143,7 @@ final class TreeSearch {
 
     ByteBuffer value() {
         int length = page.getInt(node);
-        require(length >= 0 && length < Integer.MAX_VALUE - commit.pageBytes());
+        require(length >= 0 && length < PinnedCommit.WINDOW_BYTES - HEADER_BYTES);
         if (flags() == 0) {
             require(keyEnd() + length <= page.limit());
             return page.slice(keyEnd(), length);
@@ -157,14 +158,19 @@ final class TreeSearch {
                 number >= 0
                         && number
                                 <= Math.floorDiv(
-                                        commit.pages().byteSize() - bytes, commit.pageBytes())
-                        && residency.contains(commit.pages().address() + offset, bytes));
-        return commit.pages().asSlice(offset, bytes).asByteBuffer();
+                                        commit.pages().byteSize() - bytes, commit.pageBytes()));
+        if (!residency.contains(commit.pages().address() + offset, bytes)) {
+            throw new WouldBlockException(view -> RowPages.loadRow(view, table, key));
+        }
+        return commit.slice(offset, bytes);
     }
 
     private void require(boolean condition) {
         if (!condition) {
-            throw Prefetcher.pagesNeeded(table, key);
+            throw new WouldBlockException(view -> {
+                RowPages.loadRow(view, table, key);
+                throw new CorruptShardException("a page is invalid, so only LMDB can search it");
+            });
         }
     }
 }

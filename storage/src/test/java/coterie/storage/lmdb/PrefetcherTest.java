@@ -6,6 +6,7 @@ import coterie.storage.ShardTable;
 import coterie.storage.core.SortedTables;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.StorageSettings;
+import coterie.storage.core.WouldBlockException;
 import java.io.IOException;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
@@ -96,6 +97,25 @@ class PrefetcherTest {
     }
 
     @Test
+    void readThatKeepsMissingItsPagesEndsAsABlockingRead() throws Exception {
+        prefetcher.read(
+                () -> {
+                    ResidentView view = tables.pointReadView();
+                    view.open();
+                    try (SortedTables.Cursor cursor = view.cursor(ShardTable.RECORDS)) {
+                        return cursor.seekBefore(KEY) ? 1 : 0;
+                    } catch (UnsupportedOperationException _) {
+                        throw new WouldBlockException(_ -> {});
+                    } finally {
+                        view.close();
+                    }
+                },
+                results::add);
+        runTasks(Prefetcher.MAX_ATTEMPTS);
+        assertThat(results).containsExactly(0);
+    }
+
+    @Test
     void invalidPageIsLeftToLmdb() throws Exception {
         LmdbView view = tables.view(Reader.BACKGROUND);
         view.open();
@@ -113,7 +133,7 @@ class PrefetcherTest {
         }
 
         read();
-        runTasks(Prefetcher.MAX_ATTEMPTS);
+        runTasks(1);
 
         assertThat(results).containsExactly(VALUE_BYTES);
     }

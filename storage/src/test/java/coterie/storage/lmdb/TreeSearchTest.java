@@ -124,6 +124,17 @@ class TreeSearchTest {
     }
 
     @Test
+    void sliceOfALargeMapMayCrossAnyWindow() {
+        long start = 1L << 40;
+        PinnedCommit commit =
+                new PinnedCommit(null, MappedMemory.range(start, 5L << 30), 4_096, Map.of());
+        for (long offset = (1L << 30) - 1; offset < 4L << 30; offset += 1L << 29) {
+            assertThat(MappedMemory.addressOf(commit.slice(offset, PinnedCommit.WINDOW_BYTES)))
+                    .isEqualTo(start + offset);
+        }
+    }
+
+    @Test
     void corruptPagesCauseNoOtherException() throws IOException {
         PinnedCommit commit = copyOfACommit();
         int rejected = 0;
