@@ -26,11 +26,12 @@ export function progressCard(change, controls) {
         `${copiedCount} of ${formatCount(progress.copiesTotal, "replica")} copied; ${formatCount(progress.keys, "key")}, ${formatBytes(progress.bytes)}. `,
         describeRemainingTime(change, progress.secondsLeft),
       ),
-    change.waitsFor.map(({ member, to, silentSeconds }) =>
+    change.waitsFor.map(({ member, to, silentSeconds, health }) =>
       h(
         "p",
         { class: "warn" },
-        `Waiting for ${member} to ${to.replace("-", " ")}. It has been unreachable for ${formatDuration(silentSeconds)}.`,
+        `Waiting for ${member} to ${to.replace("-", " ")}. `,
+        health ? "Its disk does not work." : `It has been unreachable for ${formatDuration(silentSeconds)}.`,
       ),
     ),
     controls,

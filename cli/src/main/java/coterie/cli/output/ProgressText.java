@@ -56,7 +56,11 @@ public final class ProgressText {
         for (ChangeDocument.Blocker member : change.waitsFor()) {
             String action = member.to().replace('-', ' ');
             String time = PlanText.formatSeconds(member.silentSeconds());
-            blockers.add(member.member() + " to " + action + " (unreachable for " + time + ")");
+            String cause =
+                    member.health() == null
+                            ? "unreachable for " + time
+                            : member.health().replace('-', ' ');
+            blockers.add(member.member() + " to " + action + " (" + cause + ")");
         }
         return "; waits for "
                 + String.join(", ", blockers)

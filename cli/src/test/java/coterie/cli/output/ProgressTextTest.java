@@ -56,6 +56,15 @@ class ProgressTextTest {
     }
 
     @Test
+    void blockedChangeNamesADiskFault() {
+        InProgress change =
+                json(
+                        "{'kind':'leave','member':'n4','step':'begin','waitsFor':[{'member':'n1',"
+                                + "'to':'compare','silentSeconds':0,'health':'disk-hung'}]}");
+        assertThat(ProgressText.of(change)).contains("waits for n1 to compare (disk hung)");
+    }
+
+    @Test
     void unknownProgressIsOmitted() {
         InProgress change = json("{'kind':'leave','member':'n2','step':'begin','cancelled':true}");
         assertThat(ProgressText.of(change)).isEqualTo("leave n2: begin (undone)");

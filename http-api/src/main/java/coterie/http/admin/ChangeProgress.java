@@ -3,6 +3,7 @@ package coterie.http.admin;
 import coterie.http.document.ChangeDocument;
 import coterie.http.document.ClusterDocument;
 import coterie.http.edge.Json;
+import coterie.replication.api.Health;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.MemberState;
@@ -70,16 +71,24 @@ public final class ChangeProgress {
         return new ActiveChange(membership, change, step);
     }
 
-    /** The members that the step depends on and that this node cannot reach. */
+    /** The members that the step depends on and that are unreachable or have no working disk. */
     private List<ChangeDocument.Blocker> blockers(StepProgress step) {
         List<ChangeDocument.Blocker> blockers = new ArrayList<>();
         step.pendingDependencies()
                 .forEach((member, dependency) -> {
-                    if (!member.equals(cluster.self()) && !cluster.isReachable(member)) {
+                    boolean isReachable =
+                            member.equals(cluster.self()) || cluster.isReachable(member);
+                    Health health = cluster.healthOf(member);
+                    if (!isReachable || health.isDiskUnusable()) {
                         String reason = Json.enumLabel(dependency);
                         long seconds =
                                 TimeUnit.NANOSECONDS.toSeconds(cluster.unreachableNanos(member));
-                        blockers.add(new ChangeDocument.Blocker(member.value(), reason, seconds));
+                        blockers.add(
+                                new ChangeDocument.Blocker(
+                                        member.value(),
+                                        reason,
+                                        seconds,
+                                        isReachable ? Json.enumLabel(health) : null));
                     }
                 });
         return blockers;
@@ -125,7 +134,7 @@ public final class ChangeProgress {
                 () -> stepMetric(StepProgress::copiesLeft));
         meters.gauge(
                 "coterie.change.waits.for",
-                "Unreachable members that block the ring change",
+                "Unreachable or sick members that block the ring change",
                 () -> stepMetric(step -> blockers(step).size()));
         meters.gauge(
                 "coterie.change.handovers.left",

@@ -117,7 +117,7 @@ public record LocalReports(
                         .map(PartitionId::value)
                         .collect(Collectors.toSet());
         return new SafetyReport(
-                gate.isOpen(),
+                gate.closedReason() == null,
                 storage.stream().anyMatch(StorageStatistics::full),
                 stopped,
                 storage.stream().mapToLong(StorageStatistics::divergedUpdates).sum(),

@@ -44,12 +44,17 @@ public record ChangeDocument(
             @Nullable Long secondsLeft) {}
 
     /**
-     * An unreachable member that blocks the current step.
+     * A member that blocks the current step, because it is unreachable or its disk does not work.
      *
      * @param to what the member is needed for: copy, compare or hand-over
      * @param silentSeconds how long the member has been unreachable
+     * @param health disk-hung or disk-failed, or null if the member is unreachable
      */
-    public record Blocker(String member, String to, long silentSeconds) {}
+    public record Blocker(
+            String member,
+            String to,
+            long silentSeconds,
+            @JsonInclude(Include.NON_NULL) @Nullable String health) {}
 
     public static ChangeDocument of(RingChange change) {
         return switch (change) {
