@@ -78,7 +78,9 @@ class ModulesTest {
                                 .or(JDK_AND_JSPECIFY)
                                 .or(
                                         resideInAnyPackage(
-                                                "org.lmdbjava..", "com.github.luben.zstd..")))
+                                                "org.lmdbjava..",
+                                                "com.kenai.jffi..", // lmdbjava's native binding
+                                                "com.github.luben.zstd..")))
                 .check(productionClasses);
     }
 
