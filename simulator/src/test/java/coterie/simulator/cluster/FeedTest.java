@@ -378,6 +378,8 @@ class FeedTest {
         poll(consumer, 3, 100);
         cluster.machines.get(0).crash();
         interceptor.dropFilter = (_, _, _) -> false;
+        // Replicas count as unresponsive until their dropped write-backs are assumed lost.
+        cluster.advanceMillis(6_000);
         cluster.put(1, value("other"), null, 2);
         poll(consumer, 3, 100);
         assertThat(consumer.bucketCopy.get(KEY)).contains("other");
