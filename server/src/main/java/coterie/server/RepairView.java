@@ -18,12 +18,20 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /** Aggregates the hint and anti-entropy status of a node's shards. */
 final class RepairView implements RepairStatus {
+
+    /**
+     * A shard's writer reads its trees, and may be waiting for the disk. Late trees are not
+     * counted.
+     */
+    private static final long TREE_TIMEOUT_MILLIS = 400;
 
     private final Node node;
     private final List<StorageEngine> engines;
@@ -96,16 +104,19 @@ final class RepairView implements RepairStatus {
         }
         ShardMap shards = new ShardMap(engines.size());
         AtomicInteger trusted = new AtomicInteger();
-        AtomicInteger remaining = new AtomicInteger(partitions.size());
+        AtomicInteger untrusted = new AtomicInteger();
+        CompletableFuture<Boolean> counted = new CompletableFuture<>();
+        var _ =
+                counted.completeOnTimeout(false, TREE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                        .thenRun(() ->
+                                listener.accept(
+                                        new RepairState(
+                                                peerStatuses, trusted.get(), untrusted.get())));
         Consumer<Boolean> onTreeResult =
                 isTrusted -> {
-                    trusted.addAndGet(isTrusted ? 1 : 0);
-                    if (remaining.decrementAndGet() == 0) {
-                        listener.accept(
-                                new RepairState(
-                                        peerStatuses,
-                                        trusted.get(),
-                                        partitions.size() - trusted.get()));
+                    (isTrusted ? trusted : untrusted).incrementAndGet();
+                    if (trusted.get() + untrusted.get() == partitions.size()) {
+                        counted.complete(true);
                     }
                 };
         for (PartitionId partition : partitions) {

@@ -7,7 +7,9 @@ import coterie.replication.testkit.ScriptedCluster;
 import coterie.storage.StorageEngine;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class RepairViewTest {
 
@@ -24,5 +26,21 @@ class RepairViewTest {
         cluster.advanceMillis(50);
 
         assertThat(results).extracting(RepairStatus.RepairState::untrustedTrees).containsExactly(8);
+    }
+
+    @Test
+    @Timeout(10)
+    void stateIsReportedAlthoughTheWriterNeverResponds() throws Exception {
+        ScriptedCluster cluster = new ScriptedCluster(3, 8);
+        cluster.node("n1").repair().startRound(_ -> {});
+        cluster.advanceMillis(5_000);
+        RepairView view =
+                new RepairView(cluster.node("n1"), List.of(cluster.engine("n1")), List.of(_ -> {}));
+        CompletableFuture<RepairStatus.RepairState> state = new CompletableFuture<>();
+
+        view.collectRepairState(state::complete);
+        cluster.advanceMillis(1);
+
+        assertThat(state.get().sessions()).isNotEmpty();
     }
 }
