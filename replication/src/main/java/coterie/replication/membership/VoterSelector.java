@@ -14,13 +14,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Selects the voters of the metadata log. It picks the configured number of members, or else the
  * largest odd number available, spread over regions and then over zones. A leaving voter is
  * replaced before the ring change ends. A voter that has long been unreachable is replaced if a
- * healthy member is available.
+ * healthy member is available, unless that would move the majority to another region.
  */
 final class VoterSelector {
 
@@ -93,9 +94,10 @@ final class VoterSelector {
                 !health.isReachable(member)
                         || health.incarnationOf(member) == Voters.UNKNOWN_INCARNATION);
         List<NodeId> chosen = new ArrayList<>();
-        for (List<NodeId> group : List.of(healthyVoters, candidates, failedVoters)) {
-            addAcrossZones(chosen, group, size);
-        }
+        addAcrossZones(chosen, healthyVoters, size, _ -> true);
+        addAcrossZones(chosen, candidates, size, member -> !movesMajority(member, chosen, size));
+        addAcrossZones(chosen, failedVoters, size, _ -> true);
+        addAcrossZones(chosen, candidates, size, _ -> true);
         if (chosen.size() != size || size == 0) {
             return null;
         }
@@ -120,6 +122,22 @@ final class VoterSelector {
                         .count();
         int age = regions.indexOf(region);
         return age < 0 ? Integer.MAX_VALUE + seatsTaken : seatsTaken * regions.size() + age;
+    }
+
+    /**
+     * Whether the candidate would add to a majority whose loss the cluster must survive: that of
+     * the members outside the older of two regions, or of any one of more regions. A failed voter
+     * rather keeps its seat, because only that majority could give it back.
+     */
+    private boolean movesMajority(NodeId candidate, List<NodeId> chosen, int size) {
+        Predicate<NodeId> isLostTogether =
+                regions.size() > 2
+                        ? member -> region(member).equals(region(candidate))
+                        : member -> !region(member).equals(regions.getFirst());
+        long currentSeats = currentVoters.nodes().stream().filter(isLostTogether).count();
+        return isLostTogether.test(candidate)
+                && chosen.stream().filter(isLostTogether).count()
+                        >= Math.max(size / 2, currentSeats);
     }
 
     /** Gives a region one of its seats back, for example after an outage. */
@@ -187,10 +205,16 @@ final class VoterSelector {
      * Adds candidates until there are {@code size} voters. Prefers the earliest seat, then the zone
      * with the fewest voters, and breaks ties by node id.
      */
-    private void addAcrossZones(List<NodeId> chosen, List<NodeId> candidates, int size) {
+    private void addAcrossZones(
+            List<NodeId> chosen, List<NodeId> candidates, int size, Predicate<NodeId> isAllowed) {
         SortedSet<NodeId> remaining = new TreeSet<>(candidates);
-        while (chosen.size() < size && !remaining.isEmpty()) {
-            NodeId candidate = remaining.stream().min(bySeatAndZone(chosen)).orElseThrow();
+        remaining.removeAll(chosen);
+        while (chosen.size() < size) {
+            NodeId candidate =
+                    remaining.stream().filter(isAllowed).min(bySeatAndZone(chosen)).orElse(null);
+            if (candidate == null) {
+                return;
+            }
             remaining.remove(candidate);
             chosen.add(candidate);
         }

@@ -88,6 +88,47 @@ class VoterSelectorTest {
         assertThat(selectVoters(membership, voters(2, 3, 4, 5, 6))).isNull();
     }
 
+    @Test
+    void failedVoterKeepsItsSeatRatherThanMoveTheMajorityOutOfTheOlderRegion() {
+        longUnreachable.add(node(3));
+
+        assertThat(
+                        selectVoters(
+                                membersInRegions("home", "home", "home", "east", "east", "east"),
+                                voters(1, 2, 3, 4, 5)))
+                .isNull();
+        assertThat(
+                        selectVoters(
+                                membersInRegions(
+                                        "home", "home", "home", "east", "east", "east", "home"),
+                                voters(1, 2, 3, 4, 5)))
+                .containsExactly(node(1), node(2), node(4), node(5), node(7));
+    }
+
+    @Test
+    void failedVoterOfTheYoungerRegionIsReplacedFromEitherRegion() {
+        longUnreachable.add(node(5));
+
+        for (Membership membership :
+                List.of(
+                        membersInRegions("home", "home", "home", "east", "east", "home"),
+                        membersInRegions("home", "home", "east", "east", "east", "east"))) {
+            assertThat(selectVoters(membership, voters(1, 2, 3, 4, 5)))
+                    .containsExactly(node(1), node(2), node(3), node(4), node(6));
+        }
+    }
+
+    @Test
+    void outageOfOneOfThreeRegionsGivesNoOtherAMajority() {
+        Membership membership =
+                membersInRegions("home", "home", "home", "east", "east", "west", "west");
+        longUnreachable.addAll(List.of(node(4), node(5)));
+
+        assertThat(selectVoters(membership, voters(1, 2, 4, 5, 6)))
+                .containsExactly(node(1), node(2), node(4), node(6), node(7));
+        assertThat(selectVoters(membership, voters(1, 2, 4, 6, 7))).isNull();
+    }
+
     private static Voters voters(int... numbers) {
         Voters voters = Voters.EMPTY;
         for (int number : numbers) {
