@@ -59,6 +59,12 @@ final class ClockSurvey {
         return median;
     }
 
+    /** Whether {@link #clusterMillis} last had readings of a majority, even if they disagreed. */
+    boolean hasHeardMajority(SortedMap<NodeId, MemberState> members) {
+        List<NodeId> eligible = eligibleMembers(members);
+        return 2 * eligible.stream().filter(clocks::containsKey).count() > eligible.size();
+    }
+
     /**
      * The members whose clocks count. Standbys, joining and removed members may be down for a long
      * time, so they never enlarge the required majority. One of them is added as a tie-breaker if

@@ -65,6 +65,11 @@ final class ReportedClock {
      */
     void onGrant(LeaseGrant grant, long maxAgeNanos) {
         clusterClock.onTimeGranted(grant.clusterMillis(), grant.rawClusterMillis());
+        acceptStepOlderThan(maxAgeNanos);
+    }
+
+    /** Called after a survey of readings up to this age, which would show an older common step. */
+    void acceptStepOlderThan(long maxAgeNanos) {
         update();
         if (environment.nanos() - steppedAtNanos > maxAgeNanos) {
             clusterClock.acceptLocalStep(wallReading);

@@ -91,7 +91,7 @@ public final class RingController {
         this.grantor = new LeaseGrantor(leaseTerm, nowNanos, pendingReplicas);
         this.driver = new RingChangeDriver(pendingReplicas);
         this.reportedClock = new ReportedClock(environment, port.clock());
-        this.regionClock = new RegionClock(self, environment, port.clock());
+        this.regionClock = new RegionClock(self, environment, port.clock(), reportedClock);
         this.idleTickNanos =
                 Math.clamp(leaseTerm.nanos() / IDLE_TICKS_PER_TERM, TICK_NANOS, 5 * TICK_NANOS);
         this.ticker = new Ticker(environment, TICK_NANOS, idleTickNanos, this::isIdle, this::tick);
