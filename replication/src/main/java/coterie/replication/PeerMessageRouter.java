@@ -96,7 +96,7 @@ record PeerMessageRouter(
         shards.postToComponent(rollbackGuard, component -> component.onDisconnected(peer));
     }
 
-    /** Does nothing, because the transport also reports the peer as disconnected. */
+    /** Does nothing, because {@code RemovalGuard} handles it. */
     @Override
     public void onRejectedAsFormerMember(NodeId peer, String detail) {}
 }

@@ -173,6 +173,11 @@ final class LmdbStorage implements Storage {
     }
 
     @Override
+    public DurableFile removalFile() {
+        return directory.removalFile();
+    }
+
+    @Override
     public DirectorySnapshot prepareSnapshot() {
         return directory.prepareSnapshot();
     }

@@ -2,34 +2,29 @@ package coterie.server;
 
 import coterie.http.edge.ReadinessGate;
 import coterie.replication.Node;
+import coterie.replication.RemovalGuard;
 import coterie.replication.membership.MetadataLog;
-import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.shard.PeerListener;
+import coterie.replication.shard.ShardDependencies;
 import coterie.replication.transport.PeerStatus;
 import coterie.replication.transport.PeerTransport;
 import coterie.replication.transport.ShardLoop;
 import coterie.replication.transport.message.Message;
 import coterie.ring.Epoch;
-import coterie.ring.MemberState;
-import coterie.ring.Membership;
 import coterie.ring.NodeId;
-import coterie.ring.PendingRingChange;
+import coterie.storage.lmdb.DurableFile;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * Detects that this node is no longer a member, and notifies a listener once. It learns of the
- * removal from the metadata log or, if the node was offline at the time, from peers that reject its
- * connections.
+ * Closes the gate and notifies a listener, once, if this process must not act as a member. {@link
+ * RemovalGuard} decides that for a former member. This class adds a duplicate process and a
+ * repeated bootstrap.
  *
  * <p>Runs on the first event loop.
  */
-final class RemovalWatcher implements PeerListener {
-
-    /** How long a removed node keeps running, to tell clients why it rejects their requests. */
-    static final Duration SHUTDOWN_DELAY = Duration.ofSeconds(2);
-
-    private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(1);
+final class RemovalWatcher implements PeerListener, RemovalGuard.Host {
 
     /**
      * How long to wait for the initial members to admit a node that lost its data and bootstrapped
@@ -43,8 +38,9 @@ final class RemovalWatcher implements PeerListener {
     private final Consumer<RemovalNotice> listener;
     private final boolean isBootstrapping;
     private final ShardLoop loop;
-    private ClusterMetadata metadata;
-    private boolean isRejected;
+    private final DurableFile removalFile;
+    private final FileStateStore removalStore;
+    private final RemovalGuard guard;
     private boolean isReported;
 
     /**
@@ -57,6 +53,8 @@ final class RemovalWatcher implements PeerListener {
             Node node,
             PeerTransport transport,
             MetadataLog metadataLog,
+            ShardDependencies firstShard,
+            DurableFile removalFile,
             boolean isBootstrapping,
             ReadinessGate gate,
             Consumer<RemovalNotice> listener) {
@@ -66,72 +64,53 @@ final class RemovalWatcher implements PeerListener {
         this.gate = gate;
         this.listener = listener;
         this.loop = transport.shards().getFirst();
-        this.metadata = node.metadata();
-        metadataLog.addMetadataListener(this::onMetadata);
+        this.removalFile = removalFile;
+        this.removalStore =
+                new FileStateStore(
+                        removalFile, "the record of this node's removal", loop.mailbox());
+        this.guard =
+                new RemovalGuard(
+                        node, metadataLog, firstShard, this, RemovalGuard.EXIT_DELAY_NANOS);
     }
 
-    /** Checks the stored metadata, which may already record the removal. */
     void start() {
-        loop.mailbox().post(() -> onMetadata(metadata));
+        guard.start();
     }
 
-    private void onMetadata(ClusterMetadata state) {
-        NodeId self = node.self();
-        if (state.membership().formerMembers().contains(self)) {
-            boolean isGraceful = isLeaving(metadata.membership()) || isServingStandby();
-            reportRemoval(
-                    isGraceful ? RemovalNotice.Kind.LEFT_GRACEFULLY : RemovalNotice.Kind.REMOVED,
-                    isGraceful
-                            ? self + " has left the cluster and handed over its data"
-                            : self
-                                    + " is no longer a member of the cluster: it has left or was"
-                                    + " removed, and its id cannot be reused");
-        }
-        metadata = state;
+    void abandon() {
+        removalStore.abandon();
     }
 
-    /** A standby has nothing to hand over, so it leaves in a single step. */
-    private boolean isServingStandby() {
-        return gate.isOpen()
-                && metadata.membership().states().get(node.self()) == MemberState.STANDBY;
+    @Override
+    public boolean isServing() {
+        return gate.isOpen();
     }
 
-    /** Whether this node is handing over its data and leaves with the next epoch. */
-    private boolean isLeaving(Membership membership) {
-        PendingRingChange change = membership.pendingChange();
-        return change != null
-                && change.step() == PendingRingChange.Step.SWITCH
-                && !change.isCancelled()
-                && change.change().departingMembers().contains(node.self())
-                && !change.change().treatsDepartingAsDead();
+    @Override
+    public void stopServing(String reason) {
+        gate.close(reason);
+    }
+
+    @Override
+    public void storeRemoval() {
+        removalStore.save(new byte[0], () -> {});
+    }
+
+    @Override
+    public boolean isRemovalStored() {
+        return Files.exists(removalFile.path());
+    }
+
+    @Override
+    public void exit(boolean isGraceful, String reason) {
+        report(
+                isGraceful ? RemovalNotice.Kind.LEFT_GRACEFULLY : RemovalNotice.Kind.REMOVED,
+                reason);
     }
 
     @Override
     public void onRejectedAsFormerMember(NodeId peer, String detail) {
-        node.peerListener().onRejectedAsFormerMember(peer, detail);
-        loop.mailbox()
-                .post(() -> {
-                    if (!isRejected) {
-                        isRejected = true;
-                        reportOnceDisconnected(peer + " says: " + detail);
-                    }
-                });
-    }
-
-    /**
-     * Waits while any peer is connected, because the rejecting peer may be wrong or ahead of the
-     * others.
-     */
-    private void reportOnceDisconnected(String message) {
-        if (transport.peers().stream().anyMatch(PeerStatus::connected)) {
-            loop.environment()
-                    .schedule(RECHECK_INTERVAL.toNanos(), () -> reportOnceDisconnected(message));
-        } else {
-            boolean isGraceful = isLeaving(metadata.membership()) && hasHandedOver();
-            reportRemoval(
-                    isGraceful ? RemovalNotice.Kind.LEFT_GRACEFULLY : RemovalNotice.Kind.REMOVED,
-                    message);
-        }
+        guard.onRejectedAsFormerMember(peer, detail);
     }
 
     /**
@@ -140,16 +119,7 @@ final class RemovalWatcher implements PeerListener {
      */
     void onDuplicateProcess(NodeId peer, String detail) {
         loop.mailbox()
-                .post(() ->
-                        reportRemoval(
-                                RemovalNotice.Kind.DUPLICATE_PROCESS, peer + " says: " + detail));
-    }
-
-    private boolean hasHandedOver() {
-        return node.transfers().stream()
-                .allMatch(shard ->
-                        shard.epoch().equals(metadata.membership().epoch())
-                                && shard.handoversLeft() == 0);
+                .post(() -> stop(RemovalNotice.Kind.DUPLICATE_PROCESS, peer + " says: " + detail));
     }
 
     /**
@@ -159,7 +129,6 @@ final class RemovalWatcher implements PeerListener {
      */
     @Override
     public void onUnknownNodeWithNewerEpoch(NodeId unknownNode, Epoch epoch) {
-        node.peerListener().onUnknownNodeWithNewerEpoch(unknownNode, epoch);
         if (isBootstrapping) {
             long delayNanos = transport.peers().isEmpty() ? 0 : INITIAL_MEMBERS_TIMEOUT.toNanos();
             loop.mailbox()
@@ -173,8 +142,8 @@ final class RemovalWatcher implements PeerListener {
 
     private void checkRepeatedBootstrap(NodeId unknownNode, Epoch epoch) {
         boolean isAdmitted = transport.peers().stream().anyMatch(PeerStatus::connected);
-        if (!isAdmitted && metadata.membership().epoch().equals(Epoch.FIRST)) {
-            reportRemoval(
+        if (!isAdmitted && node.metadata().membership().epoch().equals(Epoch.FIRST)) {
+            stop(
                     RemovalNotice.Kind.BOOTSTRAPPED_AGAIN,
                     "the data directory of %1$s was empty, but its cluster is not new: %2$s"
                                     .formatted(node.self(), unknownNode)
@@ -186,29 +155,30 @@ final class RemovalWatcher implements PeerListener {
         }
     }
 
-    private void reportRemoval(RemovalNotice.Kind kind, String message) {
+    private void stop(RemovalNotice.Kind kind, String message) {
+        gate.close(message);
+        loop.environment().schedule(RemovalGuard.EXIT_DELAY_NANOS, () -> report(kind, message));
+    }
+
+    private void report(RemovalNotice.Kind kind, String message) {
         if (!isReported) {
             isReported = true;
-            gate.close(message);
-            RemovalNotice notice = new RemovalNotice(kind, message);
-            long delayNanos =
-                    kind == RemovalNotice.Kind.LEFT_GRACEFULLY ? 0 : SHUTDOWN_DELAY.toNanos();
-            loop.environment().schedule(delayNanos, () -> listener.accept(notice));
+            listener.accept(new RemovalNotice(kind, message));
         }
     }
 
     @Override
     public void onMessage(NodeId from, Message message) {
-        node.peerListener().onMessage(from, message);
+        guard.onMessage(from, message);
     }
 
     @Override
     public void onConnected(NodeId peer) {
-        node.peerListener().onConnected(peer);
+        guard.onConnected(peer);
     }
 
     @Override
     public void onDisconnected(NodeId peer) {
-        node.peerListener().onDisconnected(peer);
+        guard.onDisconnected(peer);
     }
 }

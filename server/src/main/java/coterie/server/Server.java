@@ -133,14 +133,7 @@ public final class Server {
         this.dynamoDb = createDynamoDb(shards);
         this.diskRegistry = metadataService.diskRegistry(settings.strongReplicaCount());
         this.joinHandler = new JoinHandler(clusterId, node, node, metadataService::readSnapshot);
-        this.removalWatcher =
-                new RemovalWatcher(
-                        node,
-                        transport,
-                        metadataService.metadataLog(),
-                        bootstrap.isBootstrapping(),
-                        gate,
-                        host.onRemoval());
+        this.removalWatcher = createRemovalWatcher(shards.getFirst(), storage, bootstrap, host);
         this.corruptionWatcher =
                 new CorruptionWatcher(node, stores, gate, identity.dataDirectory());
         this.readiness =
@@ -149,6 +142,19 @@ public final class Server {
         this.spans = Spans.of(settings.telemetry(), identity.id());
         this.http = createHttpListener(apiDependencies(clusterId, storage, registry));
         registerMetrics(registry);
+    }
+
+    private RemovalWatcher createRemovalWatcher(
+            ShardDependencies firstShard, Storage storage, Bootstrap bootstrap, HostContext host) {
+        return new RemovalWatcher(
+                node,
+                transport,
+                metadataService.metadataLog(),
+                firstShard,
+                storage.removalFile(),
+                bootstrap.isBootstrapping(),
+                gate,
+                host.onRemoval());
     }
 
     private void registerMetrics(PrometheusMeterRegistry registry) {
@@ -428,9 +434,7 @@ public final class Server {
         boolean _ = drained.await(HttpListener.RESPONSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         LifecycleSteps.awaitQuietly(http.shutdown(Duration.ofMillis(500)));
         LifecycleSteps.awaitQuietly(transport.close());
-        metadataService.abandon();
-        runHistory.abandon();
-        purgeWatermark.abandon();
+        abandonStateFiles();
         try {
             boolean isClean = stores.close(LifecycleSteps.TIMEOUT, shardsToSetAside);
             timeline.onStopped(isClean);
@@ -447,12 +451,17 @@ public final class Server {
         gate.drain();
         http.abort();
         Future<Void> aborted = transport.abort();
-        metadataService.abandon();
-        runHistory.abandon();
-        purgeWatermark.abandon();
+        abandonStateFiles();
         stores.abandon();
         LifecycleSteps.awaitQuietly(aborted);
         stopThreads();
+    }
+
+    private void abandonStateFiles() {
+        metadataService.abandon();
+        runHistory.abandon();
+        purgeWatermark.abandon();
+        removalWatcher.abandon();
     }
 
     private void stopThreads() {

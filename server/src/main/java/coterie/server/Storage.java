@@ -33,6 +33,9 @@ interface Storage {
     /** The file with the time of this node's last tombstone purge. */
     DurableFile purgeWatermarkFile();
 
+    /** The file that exists once a peer has reported this node's removal. */
+    DurableFile removalFile();
+
     /** Prepares a snapshot of all shards. */
     DirectorySnapshot prepareSnapshot();
 

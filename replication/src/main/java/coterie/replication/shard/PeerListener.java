@@ -21,8 +21,7 @@ public interface PeerListener {
 
     /**
      * Called each time that a peer rejects a connection because this node has left the cluster or
-     * was removed. A former member's id is never reused. This is only one peer's claim, and the
-     * peer's identity is not authenticated.
+     * was removed. A former member's id is never reused.
      *
      * @param detail the peer's explanation, for the operator
      */

@@ -264,8 +264,7 @@ final class OutgoingConnection {
     }
 
     /*
-     * Stops retrying if this node is rejected as a former member, because removal is permanent. If
-     * the peer was wrong, it will connect to this node, which triggers a retry.
+     * Stops retrying if this node is rejected as a former member, because removal is permanent.
      */
     private void onRejectedByPeer(Handshake.RejectedByPeer rejected) {
         disconnectAndRetry("it rejects this node: " + rejected.detail(), rejected);

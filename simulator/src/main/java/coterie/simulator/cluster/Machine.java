@@ -42,6 +42,7 @@ final class Machine {
     private final Map<TreeQuery, TreeView> lastTreeViews = new HashMap<>();
     private @Nullable StateDisk metadataLogDisk;
     private StateDisk runHistoryDisk = new StateDisk(RunHistory.NONE.encode());
+    private final StateDisk removalDisk = new StateDisk(new byte[0]);
     private @Nullable SimulatedProcess process;
     private boolean retired;
     private boolean declaredDead;
@@ -453,6 +454,11 @@ final class Machine {
     /** Stores the history of the process runs of this machine and its peers. */
     StateDisk runHistoryDisk() {
         return runHistoryDisk;
+    }
+
+    /** Empty until a peer reports the node's removal. */
+    StateDisk removalDisk() {
+        return removalDisk;
     }
 
     RunHistory storedRunHistory() {

@@ -49,6 +49,7 @@ final class SimulatedCluster {
     private final Network network;
     private double disconnectRate;
     private int maxQueuedUpdates = 64;
+    private long exitDelayNanos;
     private final Map<NodeId, Machine> machines = new TreeMap<>();
     private final Map<NodeId, String> regions = new TreeMap<>();
     private final Map<Key, KeyHistory> histories = new TreeMap<>();
@@ -136,6 +137,16 @@ final class SimulatedCluster {
     /** Applies to the processes that start afterwards. */
     void setMaxQueuedUpdates(int count) {
         maxQueuedUpdates = count;
+    }
+
+    /** How long a removed node runs on. 0 by default, so that checkers need not exclude it. */
+    long exitDelayNanos() {
+        return exitDelayNanos;
+    }
+
+    /** Applies to the processes that start afterwards. */
+    void setExitDelayNanos(long nanos) {
+        exitDelayNanos = nanos;
     }
 
     /** Also knows former members. */
@@ -349,7 +360,9 @@ final class SimulatedCluster {
      * declared dead.
      */
     List<SimulatedProcess> servingProcesses() {
-        return processes().stream().filter(process -> !process.machine().isDeclaredDead()).toList();
+        return processes().stream()
+                .filter(process -> process.isServing() && !process.machine().isDeclaredDead())
+                .toList();
     }
 
     KeyHistory history(Key key) {

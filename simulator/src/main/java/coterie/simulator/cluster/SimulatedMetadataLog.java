@@ -98,9 +98,6 @@ final class SimulatedMetadataLog implements MetadataLogListener {
         process.faults().ringFaults().onMetadata(metadata);
         removedPeers.removeAll(metadata.addresses().keySet());
         removedPeers.forEach(process::disconnectFrom);
-        if (isFormerMember(process.self())) {
-            process.retireAsFormerMember("the metadata log lists it as a former member");
-        }
     }
 
     @Override

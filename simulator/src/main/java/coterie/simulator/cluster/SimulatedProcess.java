@@ -1,11 +1,14 @@
 package coterie.simulator.cluster;
 
 import coterie.replication.Node;
+import coterie.replication.RemovalGuard;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.shard.NodeSettings;
+import coterie.replication.shard.PeerListener;
 import coterie.replication.shard.RingSettings;
 import coterie.replication.shard.ShardDependencies;
+import coterie.replication.shard.StateStore;
 import coterie.replication.strong.rollback.RollbackInputs;
 import coterie.replication.testkit.Frames;
 import coterie.replication.transport.message.ConsensusMessage;
@@ -47,6 +50,8 @@ final class SimulatedProcess {
     private final FaultInjector faults;
     private final RepairMessageFuzzer fuzzer;
     private final @Nullable SimulatedMetadataLog metadataLog;
+    private final SimulatedRemoval removal;
+    private final PeerListener peerListener;
     private long fuzzUntilNanos;
     private boolean alive = true;
 
@@ -85,6 +90,18 @@ final class SimulatedProcess {
                         shardDependencies,
                         log,
                         rollbackInputs(random.split()));
+        StateStore removalStore =
+                newStateStore(machine.removalDisk(), random.split(), "its removal");
+        this.removal = new SimulatedRemoval(cluster.scheduler(), this, removalStore);
+        this.peerListener =
+                log == null
+                        ? node.peerListener()
+                        : new RemovalGuard(
+                                node,
+                                log,
+                                shardDependencies.getFirst(),
+                                removal,
+                                cluster.exitDelayNanos());
     }
 
     private @Nullable SimulatedMetadataLog openMetadataLog(
@@ -127,13 +144,12 @@ final class SimulatedProcess {
     }
 
     void start() {
-        if (isFormerMember(self())) {
-            retireAsFormerMember("its stored metadata lists it as a former member");
-        } else {
-            if (cluster.hasStrongKeys()) {
-                registerDisk();
-            }
-            runIfAlive(node::start);
+        if (cluster.hasStrongKeys()) {
+            registerDisk();
+        }
+        runIfAlive(node::start);
+        if (peerListener instanceof RemovalGuard guard) {
+            runIfAlive(guard::start);
         }
     }
 
@@ -276,7 +292,7 @@ final class SimulatedProcess {
 
     /** Passes a message directly to the node. */
     void deliver(NodeId from, Message message) {
-        runIfAlive(() -> node.peerListener().onMessage(from, message));
+        runIfAlive(() -> peerListener.onMessage(from, message));
     }
 
     /** A peer has opened a connection to this process. */
@@ -324,23 +340,12 @@ final class SimulatedProcess {
     }
 
     void onRejectedAsFormerMember(NodeId peer) {
-        runIfAlive(
-                () -> node.peerListener().onRejectedAsFormerMember(peer, self() + " was a member"));
-        retireAsFormerMember(peer + " rejected it as a former member");
+        runIfAlive(() -> peerListener.onRejectedAsFormerMember(peer, self() + " was a member"));
     }
 
-    /** Retires the machine, because its node is no longer a member. */
-    void retireAsFormerMember(String reason) {
-        cluster.scheduler().trace(self() + " leaves", reason);
-        cluster.scheduler()
-                .after(
-                        LOOPBACK_DELAY_NANOS,
-                        self() + " has left",
-                        () -> {
-                            if (alive) {
-                                machine.retire();
-                            }
-                        });
+    /** False once the node has learned that it is no longer a member. */
+    boolean isServing() {
+        return removal.isServing();
     }
 
     /** The task is run once this process has died. */

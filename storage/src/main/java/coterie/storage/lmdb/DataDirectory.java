@@ -170,6 +170,11 @@ public final class DataDirectory implements AutoCloseable {
         return new DurableFile(path, "coterie.collected");
     }
 
+    /** The file that exists once a peer has reported this node's removal. */
+    public DurableFile removalFile() {
+        return new DurableFile(path, "coterie.removed");
+    }
+
     /**
      * Prepares a snapshot of the open shards. Callable from any thread, but only one snapshot may
      * be open at a time.

@@ -99,6 +99,7 @@ class JoinProcessesTest {
                     .startsWith("(end of output)");
             assertThat(restartedAfterRemoval.stderr())
                     .contains("coterie: ", "says: node n5 has left the cluster or was removed");
+            assertThat(cluster.dataDirectory(4).resolve("coterie.removed")).exists();
             cluster.wipe(4);
             assertRejected(cluster.join(4, 1), "n5 was a member before; ids cannot be reused");
         }

@@ -185,6 +185,14 @@ class RegionProceduresTest {
         IntStream.range(HOME, HOME + 3).forEach(cluster::kill);
         write(EAST, "east", "local");
 
+        continueWithoutHome();
+
+        assertExpectedState(EAST, "strict");
+        assertThat(run(EAST, "get strong copied --strong").assertSuccess()).startsWith("v");
+        assertThat(run(EAST, "get strong replicated --strong").assertSuccess()).startsWith("v");
+    }
+
+    private void continueWithoutHome() throws IOException {
         List<String> recover = new ArrayList<>(List.of("recover"));
         String clusterId = cluster.client(EAST).clusterId();
         for (int node = EAST; node < EAST + 3; node++) {
@@ -203,9 +211,30 @@ class RegionProceduresTest {
         run(EAST, "accept-loss --epoch " + cluster.client(EAST).status().epoch()).assertSuccess();
         await("home is removed", () -> cluster.client(EAST).status().members().size() == 3);
         awaitSafe(EAST);
+    }
 
-        assertExpectedState(EAST, "strict");
-        assertThat(run(EAST, "get strong copied --strong").assertSuccess()).startsWith("v");
-        assertThat(run(EAST, "get strong replicated --strong").assertSuccess()).startsWith("v");
+    @Test
+    void olderRegionThatWasOnlyCutOffStopsOnceToldAndStaysStopped() throws IOException {
+        run(HOME, "put strong k old --strong").assertSuccess();
+        addEast();
+        awaitSafe(HOME);
+        cluster.isolateFirstNodes(3);
+        continueWithoutHome();
+
+        cluster.heal();
+        assertHomeExitsAsRemoved();
+        run(EAST, "put strong k new --strong").assertSuccess();
+
+        cluster.isolateFirstNodes(3);
+        IntStream.range(HOME, EAST).forEach(cluster::launch);
+        assertHomeExitsAsRemoved();
+    }
+
+    private void assertHomeExitsAsRemoved() {
+        for (int node = HOME; node < EAST; node++) {
+            NodeUnderTest process = Objects.requireNonNull(cluster.process(node));
+            assertThat(process.exitStatus()).isEqualTo(3);
+            assertThat(process.nextLine()).startsWith("(end of output)");
+        }
     }
 }

@@ -1,0 +1,177 @@
+package coterie.replication;
+
+import coterie.replication.membership.MetadataLog;
+import coterie.replication.shard.PeerListener;
+import coterie.replication.shard.ShardDependencies;
+import coterie.replication.transport.message.Message;
+import coterie.ring.MemberState;
+import coterie.ring.Membership;
+import coterie.ring.NodeId;
+import coterie.ring.PendingRingChange;
+
+/**
+ * Stops a node that is no longer a member. It stands between the transport and the node, and learns
+ * of the removal from the metadata log, or from a peer that rejects a connection.
+ *
+ * <p>One rejection is enough: a peer acts only on committed metadata, and a removal is final. That
+ * other peers still accept this node proves nothing, because they may have been removed with it.
+ * Such nodes could form quorums of their own, so this one also stops responding to its peers.
+ *
+ * <p>Runs on the first shard's mailbox. Its methods may be called from any thread.
+ */
+public final class RemovalGuard implements PeerListener {
+
+    /** The process that runs the node. */
+    public interface Host {
+
+        /** Whether the node accepts client requests. */
+        boolean isServing();
+
+        /** Rejects all further client requests. */
+        void stopServing(String reason);
+
+        /** Stores that a peer has reported the removal, which the metadata log will not record. */
+        void storeRemoval();
+
+        /** Whether an earlier process has called {@link #storeRemoval}. */
+        boolean isRemovalStored();
+
+        /**
+         * Ends the process. Called once.
+         *
+         * @param isGraceful whether the node has handed over its data
+         */
+        void exit(boolean isGraceful, String reason);
+    }
+
+    /** How long a removed node keeps running, to tell clients why it rejects their requests. */
+    public static final long EXIT_DELAY_NANOS = 2_000_000_000L;
+
+    private final Node node;
+    private final ShardDependencies firstShard;
+    private final Host host;
+    private final long exitDelayNanos;
+    private final boolean isRemovedAtStart;
+    private Membership membership;
+    private boolean isStopped;
+    private boolean hasExited;
+    private volatile boolean ignoresPeers;
+
+    /**
+     * @param metadataLog must not have started yet
+     */
+    public RemovalGuard(
+            Node node,
+            MetadataLog metadataLog,
+            ShardDependencies firstShard,
+            Host host,
+            long exitDelayNanos) {
+        this.node = node;
+        this.firstShard = firstShard;
+        this.host = host;
+        this.exitDelayNanos = exitDelayNanos;
+        this.membership = node.metadata().membership();
+        this.isRemovedAtStart =
+                membership.formerMembers().contains(node.self()) || host.isRemovalStored();
+        this.isStopped = isRemovedAtStart;
+        this.ignoresPeers = isRemovedAtStart;
+        metadataLog.addMetadataListener(metadata -> onMembership(metadata.membership()));
+    }
+
+    /** Must be called before the node accepts client requests. */
+    public void start() {
+        if (isRemovedAtStart) {
+            host.stopServing(removalReason());
+            firstShard.mailbox().post(() -> exitAfter(exitDelayNanos, false, removalReason()));
+        }
+    }
+
+    private String removalReason() {
+        return node.self()
+                + " is no longer a member of the cluster: it has left or was removed, and its id"
+                + " cannot be reused";
+    }
+
+    private void onMembership(Membership next) {
+        if (next.formerMembers().contains(node.self())) {
+            stop(removalReason());
+            if (ignoresPeers) {
+                exitAfter(exitDelayNanos, false, removalReason());
+            } else {
+                exitAfter(0, true, node.self() + " has left the cluster and handed over its data");
+            }
+        }
+        membership = next;
+    }
+
+    @Override
+    public void onRejectedAsFormerMember(NodeId peer, String detail) {
+        firstShard.mailbox().post(() -> onRejected(peer + " says: " + detail));
+    }
+
+    private void onRejected(String reason) {
+        if (!isStopped) {
+            stop(reason);
+            host.storeRemoval();
+            exitAfter(exitDelayNanos, isLeaving() && hasHandedOver(), reason);
+        }
+    }
+
+    /**
+     * A node that may have left gracefully still needs its peers, to finish its requests and to
+     * learn the outcome from the log. A standby has nothing to hand over, and leaves in one step.
+     */
+    private void stop(String reason) {
+        if (!isStopped) {
+            isStopped = true;
+            boolean isServingStandby =
+                    host.isServing() && membership.states().get(node.self()) == MemberState.STANDBY;
+            ignoresPeers = !isLeaving() && !isServingStandby;
+            host.stopServing(reason);
+        }
+    }
+
+    /** Whether this node is handing over its data and leaves with the next epoch. */
+    private boolean isLeaving() {
+        PendingRingChange change = membership.pendingChange();
+        return change != null
+                && change.step() == PendingRingChange.Step.SWITCH
+                && !change.isCancelled()
+                && change.change().departingMembers().contains(node.self())
+                && !change.change().treatsDepartingAsDead();
+    }
+
+    private boolean hasHandedOver() {
+        return node.transfers().stream()
+                .allMatch(shard ->
+                        shard.epoch().equals(membership.epoch()) && shard.handoversLeft() == 0);
+    }
+
+    private void exitAfter(long delayNanos, boolean isGraceful, String reason) {
+        firstShard.environment().schedule(delayNanos, () -> exit(isGraceful, reason));
+    }
+
+    private void exit(boolean isGraceful, String reason) {
+        if (!hasExited) {
+            hasExited = true;
+            host.exit(isGraceful, reason);
+        }
+    }
+
+    @Override
+    public void onMessage(NodeId from, Message message) {
+        if (!ignoresPeers) {
+            node.peerListener().onMessage(from, message);
+        }
+    }
+
+    @Override
+    public void onConnected(NodeId peer) {
+        node.peerListener().onConnected(peer);
+    }
+
+    @Override
+    public void onDisconnected(NodeId peer) {
+        node.peerListener().onDisconnected(peer);
+    }
+}
