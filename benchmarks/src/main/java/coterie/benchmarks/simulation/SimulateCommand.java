@@ -31,6 +31,9 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             ToolCommands.SIMULATE_SUMMARY,
+            "It covers reads, writes, deletes and listings of ordinary keys in one region, with repair and"
+                    + " ring changes. Strong keys, maps, expiry, feeds and regions are simulated by tests:"
+                    + " docs/internals/simulator.md says how to replay them.",
             "The same seed and options always produce the same run.",
             "A violated rule is printed with its seed, and the exit status is 1."
         },

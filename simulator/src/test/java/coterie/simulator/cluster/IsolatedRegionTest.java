@@ -1,6 +1,7 @@
 package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import coterie.replication.api.Failure;
 import coterie.replication.api.KeyWrite;
@@ -10,6 +11,9 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.RepairSettings;
+import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.RepairRequest;
+import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.ShardTable;
 import coterie.storage.map.MapEntry;
@@ -21,6 +25,7 @@ import coterie.storage.version.Value;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -122,6 +127,100 @@ class IsolatedRegionTest extends TwoRegions {
         restart(east.subList(1, east.size()));
 
         assertThat(east).allMatch(machine -> clockErrorMillis(machine) < 2_000);
+    }
+
+    @Test
+    void bothRegionsKeepBothTimesAfterAllClocksStep() {
+        isolateEast();
+
+        for (long step : new long[] {30_000, -HOUR_MILLIS, 0}) {
+            cluster.machines().forEach(machine -> machine.setClockSkewMillis(step));
+            advanceMillis(4_000);
+
+            cluster.machines().forEach(machine -> assertKnowsOfStep(machine, step));
+        }
+    }
+
+    private void assertKnowsOfStep(Machine machine, long step) {
+        long now = cluster.scheduler().time().wallMillis();
+        assertThat(node(machine).clock().ttlStartMillis())
+                .isCloseTo(now + Math.max(0, step), within(2_000L));
+        assertThat(node(machine).clock().millis())
+                .isCloseTo(now + Math.min(0, step), within(2_000L));
+    }
+
+    @Test
+    void nodeWhoseClockDidNotStepLearnsThatMostOfItsRegionDid() {
+        isolateEast();
+
+        east.subList(1, east.size()).forEach(machine -> machine.setClockSkewMillis(HOUR_MILLIS));
+        advanceMillis(13_000);
+
+        east.forEach(machine -> assertKnowsOfStep(machine, HOUR_MILLIS));
+    }
+
+    @Test
+    void stepOfOneClockIsIgnoredOnceMostOfItsRegionHasReplied() {
+        isolateEast();
+        List<Machine> others = east.subList(1, east.size());
+        others.forEach(Machine::crash);
+
+        east.getFirst().setClockSkewMillis(HOUR_MILLIS);
+        advanceMillis(10_000);
+        assertThat(node(east.getFirst()).clusterMillis()).isEqualTo(Value.NO_TIME);
+        restart(others);
+
+        east.forEach(machine -> assertKnowsOfStep(machine, 0));
+    }
+
+    @Test
+    void olderRegionHasAMajorityOfEveryKey() {
+        isolateEast();
+
+        for (int i = 0; i < 30; i++) {
+            assertThat(put(home.getFirst(), "k" + i, Quorum.Kind.STRICT))
+                    .isInstanceOf(WriteOutcome.Written.class);
+        }
+    }
+
+    /** A network partition would hide a weak proof, because it also blocks the purge itself. */
+    @Test
+    void tombstoneStaysUntilRepairHasVerifiedTheOtherRegion() {
+        Interceptor healthy = cluster.interceptor();
+        cluster.setInterceptor(
+                new Interceptor() {
+                    @Override
+                    public boolean isCheckedByTest(Key key) {
+                        return true;
+                    }
+
+                    @Override
+                    public @Nullable Message alterOutgoing(
+                            NodeId from, NodeId to, Message message) {
+                        boolean isComparison = message instanceof RepairRequest.TreeNode;
+                        return isComparison && cluster.distanceNanos(from, to) > 0 ? null : message;
+                    }
+                });
+        CausalContext context =
+                writeLocally(
+                        home.getFirst(), "k", new KeyWrite.Store(NamedValues.create("v", 0)), null);
+        var _ =
+                writeLocally(
+                        home.getFirst(), "k", new KeyWrite.Store(Tombstone.TOMBSTONE), context);
+
+        assertThat(isPurgedSoon()).isFalse();
+        cluster.setInterceptor(healthy);
+        assertThat(isPurgedSoon()).isTrue();
+    }
+
+    private boolean isPurgedSoon() {
+        for (int seconds = 0; seconds < 400; seconds++) {
+            advanceMillis(1_000);
+            if (cluster.eventCounts().containsKey(Event.TOMBSTONE_PURGED)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     @Test

@@ -3,16 +3,15 @@ package coterie.simulator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.Failure;
+import coterie.replication.api.KeyWrite;
+import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.ProposalResult;
-import coterie.replication.membership.metadata.Command;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.ring.NodeId;
 import coterie.ring.RingChange;
 import java.util.List;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,23 +28,13 @@ class RegionReplicasTest extends TwoRegions {
         super(new HintSettings(false, 60_000), new RepairSettings(false, 3_600_000, 15_000));
     }
 
-    private List<Machine> globalPrimaries() {
-        return cluster
-                .ring()
-                .preferenceList(cluster.partitioner().of(key(NAME)), 3)
-                .primaries()
-                .stream()
-                .map(cluster::machine)
-                .toList();
-    }
-
     private static boolean stores(Machine machine, String name) {
         return !machine.durableRecord(key(name)).siblings().isAbsent();
     }
 
     /** Acknowledges a strict write that only the first primary of each region stores. */
     private Machine writeToFirstPrimaries() {
-        List<Machine> writers = globalPrimaries().subList(0, 2);
+        List<Machine> writers = globalPrimaries(NAME).subList(0, 2);
         for (Machine other : cluster.machines()) {
             if (!writers.contains(other)) {
                 cluster.network().block(writers.getFirst().id(), other.id());
@@ -60,28 +49,17 @@ class RegionReplicasTest extends TwoRegions {
         return writers.getFirst();
     }
 
-    private void begin(List<Machine> machines, Function<NodeId, RingChange> change) {
-        Command begin =
-                new Command.Begin(
-                        RingChange.of(machines.stream().map(Machine::id).map(change).toList()),
-                        null);
-        Machine proposer =
-                home.stream()
-                        .filter(machine -> machine.process() != null)
-                        .findFirst()
-                        .orElseThrow();
-        assertThat(
-                        await(listener ->
-                                node(proposer).propose(begin, TIMEOUT_NANOS, listener::accept)))
-                .isInstanceOf(ProposalResult.Committed.class);
+    private void awaitChangeInEast() {
+        while (!east.stream().allMatch(machine -> node(machine).topology().isChanging())) {
+            advanceMillis(1);
+        }
     }
 
     private void removeDead(List<Machine> machines) {
         machines.forEach(Machine::crash);
         advanceMillis(20_000);
         begin(machines, id -> new RingChange.Remove(id, false));
-        advanceMillis(60_000);
-        assertThat(cluster.topology().isChanging()).isFalse();
+        awaitRingChange();
     }
 
     @Test
@@ -90,7 +68,7 @@ class RegionReplicasTest extends TwoRegions {
 
         removeDead(east);
 
-        assertThat(globalPrimaries())
+        assertThat(globalPrimaries(NAME))
                 .filteredOn(machine -> stores(machine, NAME))
                 .hasSizeGreaterThanOrEqualTo(2);
     }
@@ -99,7 +77,7 @@ class RegionReplicasTest extends TwoRegions {
     void newReplicaIsRepairedAgainstTheOtherRegion() {
         removeDead(List.of(writeToFirstPrimaries()));
 
-        assertThat(globalPrimaries())
+        assertThat(globalPrimaries(NAME))
                 .filteredOn(machine -> stores(machine, NAME))
                 .hasSizeGreaterThanOrEqualTo(2);
     }
@@ -107,9 +85,7 @@ class RegionReplicasTest extends TwoRegions {
     @Test
     void localWriteInALeavingRegionNeedsAQuorumInBothRings() {
         begin(east, id -> new RingChange.Leave(id, false));
-        while (!east.stream().allMatch(machine -> node(machine).topology().isChanging())) {
-            advanceMillis(1);
-        }
+        awaitChangeInEast();
         isolateEast();
 
         assertThat(east)
@@ -143,7 +119,91 @@ class RegionReplicasTest extends TwoRegions {
         assertThat(
                         roundTripsToCopy(
                                 3_000,
-                                () -> node(globalPrimaries().get(1)).repair().startRound(_ -> {})))
+                                () ->
+                                        node(globalPrimaries(NAME).get(1))
+                                                .repair()
+                                                .startRound(_ -> {})))
                 .isLessThan(40);
+    }
+
+    @Test
+    void repairReachesTheOtherRegion() {
+        isolateEast();
+        put(home.getFirst(), NAME, Quorum.Kind.LOCAL);
+        cluster.network().heal();
+        advanceMillis(10_000);
+        Machine target = globalPrimaries(NAME).get(1);
+        assertThat(stores(target, NAME)).isFalse();
+
+        node(target).repair().startRound(_ -> {});
+        advanceMillis(20_000);
+
+        assertThat(stores(target, NAME)).isTrue();
+    }
+
+    @Test
+    void strictWriteInTheYoungerRegionWaitsForTheOlder() {
+        assertThat(put(globalPrimaries(NAME).get(1), NAME, Quorum.Kind.STRICT))
+                .isInstanceOf(WriteOutcome.Written.class);
+
+        assertThat(home).anyMatch(machine -> stores(machine, NAME));
+    }
+
+    @Test
+    void otherRegionDoesNotCountForALocalQuorum() {
+        Machine writer = globalPrimaries(NAME).get(1);
+        east.forEach(other -> cluster.network().block(writer.id(), other.id()));
+
+        assertThat(put(writer, NAME, Quorum.Kind.LOCAL)).isInstanceOf(Failure.QuorumNotMet.class);
+    }
+
+    private void beginWeightOfEast(int weight) {
+        begin(
+                east,
+                id ->
+                        new RingChange.Reshape(
+                                cluster.ring().member(id).orElseThrow().withWeight(weight)));
+    }
+
+    @Test
+    void joiningRegionReadsFromTheOlderUntilItIsFilled() {
+        beginWeightOfEast(0);
+        awaitRingChange();
+        put(home.getFirst(), NAME, Quorum.Kind.LOCAL);
+
+        beginWeightOfEast(1);
+        awaitChangeInEast();
+
+        assertThat(east).noneMatch(machine -> stores(machine, NAME));
+        assertThat(readLocally(east.getFirst(), NAME).isAbsent()).isFalse();
+    }
+
+    /** With N = 1, no node of home becomes a new replica and fetches the record. */
+    @Test
+    void leavingRegionHandsOverWhatOnlyItStores() {
+        isolateEast();
+        KeyWrite value = new KeyWrite.Store(NamedValues.create(NAME, 0));
+        PutRequest put =
+                new PutRequest(
+                        key(NAME),
+                        value,
+                        null,
+                        null,
+                        1,
+                        null,
+                        Quorum.Kind.LOCAL,
+                        TIMEOUT_NANOS,
+                        null);
+        assertThat(
+                        await(listener ->
+                                node(east.getFirst()).ordinaryKeys().put(put, listener::accept)))
+                .isInstanceOf(WriteOutcome.Written.class);
+        cluster.network().heal();
+
+        begin(east, id -> new RingChange.Leave(id, false));
+        awaitRingChange();
+
+        assertThat(stores(globalPrimaries(NAME).getFirst(), NAME)).isTrue();
+        assertThat(east).allMatch(Machine::isRetired);
     }
 }

@@ -4,18 +4,22 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.Node;
+import coterie.replication.RemovalGuard;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyWrite;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.membership.ProposalResult;
+import coterie.replication.membership.metadata.Command;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.ring.RingChange;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
@@ -26,6 +30,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -80,6 +85,7 @@ abstract class TwoRegions {
                         });
         var _ = new ExpiryInterceptor(created, ExpiryFault.NONE);
         created.setMaxQueuedUpdates(StorageSettings.defaults(1).queue().updates());
+        created.setExitDelayNanos(RemovalGuard.EXIT_DELAY_NANOS);
         created.machines().forEach(Machine::start);
         created.scheduler().time().advanceMillis(20_000);
         return created;
@@ -104,6 +110,37 @@ abstract class TwoRegions {
         machines.forEach(Machine::crash);
         machines.forEach(Machine::start);
         advanceMillis(10_000);
+    }
+
+    List<Machine> globalPrimaries(String name) {
+        return cluster
+                .ring()
+                .preferenceList(cluster.partitioner().of(key(name)), 3)
+                .primaries()
+                .stream()
+                .map(cluster::machine)
+                .toList();
+    }
+
+    void begin(List<Machine> machines, Function<NodeId, RingChange> change) {
+        Command begin =
+                new Command.Begin(
+                        RingChange.of(machines.stream().map(Machine::id).map(change).toList()),
+                        null);
+        Machine proposer =
+                home.stream()
+                        .filter(machine -> machine.process() != null)
+                        .findFirst()
+                        .orElseThrow();
+        assertThat(
+                        await(listener ->
+                                node(proposer).propose(begin, TIMEOUT_NANOS, listener::accept)))
+                .isInstanceOf(ProposalResult.Committed.class);
+    }
+
+    void awaitRingChange() {
+        advanceMillis(60_000);
+        assertThat(cluster.topology().isChanging()).isFalse();
     }
 
     static Node node(Machine machine) {
