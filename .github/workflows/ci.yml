@@ -33,4 +33,9 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 22
+      # .ci/run installs SeaweedFS with it.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - run: .ci/run

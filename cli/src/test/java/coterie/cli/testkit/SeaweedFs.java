@@ -15,7 +15,10 @@ import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 
-/** A SeaweedFS process on loopback with one S3 bucket. The test is skipped if it is missing. */
+/**
+ * A SeaweedFS process on loopback with one S3 bucket. Outside CI, the test is skipped if it is
+ * missing.
+ */
 public final class SeaweedFs implements AutoCloseable {
 
     public static final String BUCKET = "backups";
@@ -47,10 +50,10 @@ public final class SeaweedFs implements AutoCloseable {
     private final Process process;
 
     public SeaweedFs(Path directory) throws IOException {
-        // Unlike Debian's tools, it may also be missing in CI.
         assumeTrue(
-                Stream.of(System.getenv("PATH").split(File.pathSeparator, 0))
-                        .anyMatch(entry -> new File(entry, "weed").canExecute()),
+                System.getenv("CI") != null
+                        || Stream.of(System.getenv("PATH").split(File.pathSeparator, 0))
+                                .anyMatch(entry -> new File(entry, "weed").canExecute()),
                 "weed is not installed");
         Files.writeString(directory.resolve("s3.json"), IDENTITIES);
         List<String> command = new ArrayList<>(List.of(ARGUMENTS.split(" ", 0)));
