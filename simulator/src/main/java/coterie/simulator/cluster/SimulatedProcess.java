@@ -92,7 +92,13 @@ final class SimulatedProcess {
                         rollbackInputs(random.split()));
         StateStore removalStore =
                 newStateStore(machine.removalDisk(), random.split(), "its removal");
-        this.removal = new SimulatedRemoval(cluster.scheduler(), this, removalStore);
+        this.removal =
+                new SimulatedRemoval(
+                        cluster.scheduler(),
+                        machine.id(),
+                        machine.removalDisk(),
+                        removalStore,
+                        () -> runIfAlive(machine::retire));
         this.peerListener =
                 log == null
                         ? node.peerListener()

@@ -2,19 +2,29 @@ package coterie.simulator.cluster;
 
 import coterie.replication.RemovalGuard;
 import coterie.replication.shard.StateStore;
+import coterie.ring.NodeId;
 
 /** Carries out what a process's {@link RemovalGuard} decides. */
 final class SimulatedRemoval implements RemovalGuard.Host {
 
     private final TracedScheduler scheduler;
-    private final SimulatedProcess process;
+    private final NodeId self;
+    private final StateDisk disk;
     private final StateStore store;
+    private final Runnable retire;
     private boolean isServing = true;
 
-    SimulatedRemoval(TracedScheduler scheduler, SimulatedProcess process, StateStore store) {
+    SimulatedRemoval(
+            TracedScheduler scheduler,
+            NodeId self,
+            StateDisk disk,
+            StateStore store,
+            Runnable retire) {
         this.scheduler = scheduler;
-        this.process = process;
+        this.self = self;
+        this.disk = disk;
         this.store = store;
+        this.retire = retire;
     }
 
     @Override
@@ -24,7 +34,7 @@ final class SimulatedRemoval implements RemovalGuard.Host {
 
     @Override
     public void stopServing(String reason) {
-        scheduler.trace(process.self() + " leaves", reason);
+        scheduler.trace(self + " leaves", reason);
         isServing = false;
     }
 
@@ -35,14 +45,11 @@ final class SimulatedRemoval implements RemovalGuard.Host {
 
     @Override
     public boolean isRemovalStored() {
-        return process.machine().removalDisk().read().length > 0;
+        return disk.read().length > 0;
     }
 
     @Override
     public void exit(boolean isGraceful, String reason) {
-        scheduler.after(
-                0,
-                process.self() + " has left",
-                () -> process.runIfAlive(process.machine()::retire));
+        scheduler.after(0, self + " has left", retire);
     }
 }

@@ -1,4 +1,4 @@
-package coterie.simulator.cluster;
+package coterie.simulator.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -19,6 +19,7 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -29,11 +30,11 @@ import org.junit.jupiter.params.provider.MethodSource;
  * the classes of a whole cluster for each would take longer than the tests.
  */
 @Tag("ci")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RegionFaultsTest {
     private static final String PROPERTY = "coterie.planted.fault";
 
-    @TempDir private static Path copy;
-    private static ClassLoader faultyClasses;
+    private ClassLoader faultyClasses;
 
     /** Replaces an expression in one file, ignoring white space. */
     record Fault(
@@ -56,7 +57,7 @@ class RegionFaultsTest {
                     lines.get(2).substring(2));
         }
 
-        Path plant() throws IOException {
+        Path plant(Path copy) throws IOException {
             String module = file.substring(0, file.indexOf('/'));
             Path source = Path.of("..", module, "src/main/java/coterie", file + ".java");
             Path target = copy.resolve(source.getFileName());
@@ -88,16 +89,16 @@ class RegionFaultsTest {
     }
 
     @BeforeAll
-    static void plantAll() throws IOException {
+    void plantAll(@TempDir Path copy) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("-proc:none", "-d", copy.toString()));
         for (Fault fault : faults()) {
-            arguments.add(fault.plant().toString());
+            arguments.add(fault.plant(copy).toString());
         }
         assertThat(
                         ToolProvider.getSystemJavaCompiler()
                                 .run(null, null, null, arguments.toArray(String[]::new)))
                 .isZero();
-        faultyClasses = new CopyLoader();
+        faultyClasses = new CopyLoader(copy);
     }
 
     @AfterEach
@@ -108,7 +109,7 @@ class RegionFaultsTest {
     @ParameterizedTest
     @MethodSource("faults")
     void theFaultIsFound(Fault fault) throws ReflectiveOperationException {
-        String prefix = fault.testClass().contains(".") ? "" : getClass().getPackageName() + ".";
+        String prefix = fault.testClass().contains(".") ? "" : "coterie.simulator.cluster.";
         Class<?> testClass = faultyClasses.loadClass(prefix + fault.testClass());
         Constructor<?> constructor = testClass.getDeclaredConstructor();
         Method testMethod = testClass.getDeclaredMethod(fault.testMethod());
@@ -124,6 +125,12 @@ class RegionFaultsTest {
 
     /** Loads all of Coterie's classes again, and prefers the changed ones. */
     private static final class CopyLoader extends ClassLoader {
+        private final Path copy;
+
+        CopyLoader(Path copy) {
+            this.copy = copy;
+        }
+
         @Override
         protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
             if (!name.startsWith("coterie.")) {
