@@ -249,6 +249,13 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
             return page.isEmpty() && !exhausted;
         }
 
+        boolean isStuck() {
+            return isAwaitingPage()
+                    && (consecutiveRejections >= MAX_REJECTIONS
+                            || shard().environment().nanos() - requestedNanos
+                                    > request.timeoutNanos() / 4);
+        }
+
         void recordOkUnlessWaiting() {
             NodeId node = replica;
             if (node != null && !isAwaitingPage()) {
@@ -620,6 +627,13 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
 
     @Override
     protected void onDeadline() {
+        if (!listedKeys.isEmpty()
+                && disputedKeys.isEmpty()
+                && streams.stream().noneMatch(ReplicaKeyStream::isStuck)) {
+            // A short page makes progress where a full one would time out on every attempt.
+            finish(new ListOutcome.Listed(List.copyOf(listedKeys), listedKeys.getLast(), coverage));
+            return;
+        }
         shard().recordEvent(Event.REQUEST_TIMED_OUT);
         if (streamsAwaitingPage == 0) {
             // The deadline fell into a pause of the merge.
