@@ -2,12 +2,14 @@ package coterie.replication.strong;
 
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
+import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Orders the nodes that may propose for a strong key. All nodes use the same order, so proposers
@@ -51,6 +53,13 @@ final class ProposerSelector {
      */
     void avoid(NodeId node) {
         avoidedUntilNanos.put(node, shard.environment().nanos() + AVOID_NANOS);
+    }
+
+    boolean isInOtherRegion(@Nullable NodeId node) {
+        Membership membership = shard.rings().metadata().membership();
+        return node != null
+                && shard.rings().topology().hasSeveralRegions()
+                && !membership.regionOf(node).equals(membership.regionOf(shard.self()));
     }
 
     private boolean isAvoided(NodeId node) {

@@ -18,6 +18,7 @@ import coterie.replication.strong.transaction.TransactionCleanup;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RegisterReply;
 import coterie.replication.transport.message.RegisterRequest;
+import coterie.ring.Key;
 import coterie.ring.NodeId;
 import java.util.Deque;
 import java.util.HashMap;
@@ -45,6 +46,7 @@ final class StrongCoordinator {
     private final ReceiptArchive archive;
     private final ForwardedRequests forwarded;
     private final KeyQueues queues;
+    private final RegionTurns turns;
     private final ProposerSelector selector;
 
     StrongCoordinator(ShardContext shard, Proposers proposers, TransactionCleanup cleanup) {
@@ -53,6 +55,7 @@ final class StrongCoordinator {
         this.proposers = proposers;
         this.archive = new ReceiptArchive(shard, proposers);
         this.queues = new KeyQueues(shard.environment(), cleanup, this::proposeLocally);
+        this.turns = new RegionTurns(shard.environment(), queues::propose);
         this.selector = new ProposerSelector(shard);
         this.forwarded = new ForwardedRequests(shard);
     }
@@ -122,9 +125,16 @@ final class StrongCoordinator {
                 () ->
                         read(
                                 withDeadline(deadline, request),
-                                readAttempts - 1,
+                                hasDistantProposer(request.key()) ? 0 : readAttempts - 1,
                                 onVersionAge,
                                 listener));
+    }
+
+    /**
+     * If so, a busy key changes between the replies to every quorum read, and a retry is futile.
+     */
+    private boolean hasDistantProposer(Key key) {
+        return selector.isInOtherRegion(selector.candidates(key).peek());
     }
 
     private void propose(StrongRequest request, Consumer<StrongOutcome> listener) {
@@ -134,7 +144,8 @@ final class StrongCoordinator {
             return;
         }
         long deadline = shard.environment().nanos() + request.timeoutNanos();
-        queues.propose(
+        enqueue(
+                shard.self(),
                 request,
                 outcome -> {
                     if (outcome instanceof Failure.NotReady && candidates.size() > 1) {
@@ -195,7 +206,8 @@ final class StrongCoordinator {
         if (shard.requestLimiter().admitOrReject(onOutcome)) {
             long timeoutNanos = request.timeoutMillis() * 1_000_000L;
             RequestTrace trace = request.isTraced() ? new RequestTrace() : null;
-            queues.propose(
+            enqueue(
+                    from,
                     new StrongRequest(
                             request.key(),
                             request.action(),
@@ -208,6 +220,18 @@ final class StrongCoordinator {
                             from,
                             request.id(),
                             shard.requestLimiter().releaseOnCompletion(onOutcome)));
+        }
+    }
+
+    /** Locks and transaction records have no turns, which would delay renewals and decisions. */
+    private void enqueue(NodeId from, StrongRequest request, Consumer<StrongOutcome> listener) {
+        if (shard.rings().topology().hasSeveralRegions()
+                && !LockName.isLock(request.key())
+                && !TransactionCleanup.isRecord(request.key())) {
+            String region = shard.rings().metadata().membership().regionOf(from);
+            turns.propose(new RegionTurns.Sender(from, region), request, listener);
+        } else {
+            queues.propose(request, listener);
         }
     }
 

@@ -9,6 +9,7 @@ import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.PendingCalls;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.strong.transaction.TransactionCleanup;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RegisterReply;
 import coterie.replication.transport.message.RegisterRequest;
@@ -79,9 +80,20 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
             schedule(PAUSE_NANOS, this::tryNext);
         } else if (shard().latencies().hasRepliedRecently(next, shard().environment().nanos())) {
             forwardTo(next);
+        } else if (isTransactionStep() && selector.isInOtherRegion(next)) {
+            // Waiting for the probe would double the round trips. If the node is frozen, the
+            // coordinator retries, and the unanswered probe then makes it choose another node.
+            probe(next, request.key(), _ -> {});
+            forwardTo(next);
         } else {
             probeThenRun(next, () -> forwardTo(next));
         }
+    }
+
+    private boolean isTransactionStep() {
+        return request.action() instanceof StrongRequest.PlaceIntent
+                || request.action() instanceof StrongRequest.ResolveIntent
+                || TransactionCleanup.isRecord(request.key());
     }
 
     private void forwardTo(NodeId node) {

@@ -61,7 +61,7 @@ public final class TransactionCleanup {
         }
     }
 
-    private static boolean isRecord(Key key) {
+    public static boolean isRecord(Key key) {
         return key.bucket().equals(TransactionRecord.BUCKET);
     }
 

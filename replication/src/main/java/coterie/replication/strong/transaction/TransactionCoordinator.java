@@ -35,6 +35,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class TransactionCoordinator {
 
+    /**
+     * Each key that is acquired in order costs a round trip, which is long between regions. So a
+     * transaction with more keys than this first waits only for those that it found held.
+     */
+    private static final int FEW_KEYS = 8;
+
+    /** If yet another key is held after this many, the transaction acquires all in order. */
+    private static final int MAX_SINGLY_AWAITED_KEYS = 2;
+
     private final DeadlineScope scope;
     private final TransactionCleanup cleanup;
     private final Supplier<Version> versionGenerator;
@@ -46,8 +55,11 @@ final class TransactionCoordinator {
     private final long requestDigest;
     private final Set<Version> ownAttempts = new HashSet<>();
     private boolean hasOpenedAttempt;
-    private boolean acquiresInOrder;
+
     private boolean mayBeDecided;
+
+    /** The keys that an attempt acquires first, in order. It waits at no other key. */
+    private final Set<Key> awaitedKeys = new HashSet<>();
 
     /**
      * @param versionGenerator generates a unique id for each attempt
@@ -69,7 +81,9 @@ final class TransactionCoordinator {
         this.listener = listener;
         this.recordStore = new TransactionRecordStore(scope, request.id());
         this.intents = new IntentResolver(scope);
-        this.acquiresInOrder = request.parts().size() == 1;
+        if (request.parts().size() == 1) {
+            awaitedKeys.add(request.parts().getFirst().key());
+        }
         this.requestDigest =
                 request.digest() != null ? request.digest() : TransactionRecord.digestOf(request);
     }
@@ -103,14 +117,12 @@ final class TransactionCoordinator {
             scope.recordEvent(Event.TRANSACTION_RETRIED);
         }
         hasOpenedAttempt = true;
-        if (acquiresInOrder) {
-            acquireInOrder(openRecord, request.parts().iterator(), failures);
-        } else {
-            DeadlineScope.forEachConcurrently(
-                    request.parts(),
-                    (part, onDone) -> acquire(openRecord, part, failures, onDone),
-                    () -> decideOrRetry(openRecord, failures));
-        }
+        acquireInOrder(
+                openRecord, request.parts().stream().filter(this::isAwaited).iterator(), failures);
+    }
+
+    private boolean isAwaited(Part part) {
+        return awaitedKeys.contains(part.key());
     }
 
     private void acquireInOrder(
@@ -123,6 +135,17 @@ final class TransactionCoordinator {
                     parts.next(),
                     failures,
                     () -> acquireInOrder(openRecord, parts, failures));
+        } else if (failures.isEmpty() && awaitedKeys.size() < request.parts().size()) {
+            DeadlineScope.forEachConcurrently(
+                    request.parts().stream().filter(part -> !isAwaited(part)).toList(),
+                    (part, onDone) -> {
+                        if (failures.isEmpty()) {
+                            acquire(openRecord, part, failures, onDone);
+                        } else {
+                            onDone.run();
+                        }
+                    },
+                    () -> decideOrRetry(openRecord, failures));
         } else {
             decideOrRetry(openRecord, failures);
         }
@@ -141,7 +164,7 @@ final class TransactionCoordinator {
         Runnable retry = () -> acquire(openRecord, part, failures, onDone);
         scope.send(
                 key,
-                new StrongRequest.PlaceIntent(intent, part.condition(), acquiresInOrder),
+                new StrongRequest.PlaceIntent(intent, part.condition(), isAwaited(part)),
                 request.fencingToken(),
                 outcome -> {
                     Runnable recordFailure =
@@ -151,7 +174,7 @@ final class TransactionCoordinator {
                             };
                     switch (outcome) {
                         case StrongOutcome.Changed _ -> onDone.run();
-                        case RawRegister unresolved when !acquiresInOrder ->
+                        case RawRegister unresolved when !isAwaited(part) ->
                                 intents.removeIfEnded(
                                         key, unresolved.state(), retry, recordFailure);
                         case RawRegister unresolved ->
@@ -179,7 +202,11 @@ final class TransactionCoordinator {
         } else if (failures.firstEntry().getValue() instanceof Failure failure) {
             scope.retry(() -> rereadRecord(failure));
         } else {
-            acquiresInOrder = true;
+            boolean awaitsAll =
+                    request.parts().size() <= FEW_KEYS
+                            || awaitedKeys.size() >= MAX_SINGLY_AWAITED_KEYS;
+            awaitedKeys.addAll(
+                    awaitsAll ? openRecord.record().keys() : List.of(failures.firstKey()));
             openAttempt(openRecord);
         }
     }
