@@ -5,6 +5,7 @@ import coterie.replication.Node;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.BackgroundBudget;
+import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
@@ -34,6 +35,13 @@ record LocalNodeServices(Node node) implements NodeServices {
         // so it must stay available when the wall clock jumps.
         long millis = node.clusterMillis();
         return millis == Value.NO_TIME ? node.clock().upperBoundMillis() : millis;
+    }
+
+    @Override
+    public long lossEpoch() {
+        // An older release could not finish the rebuild of a local index.
+        Epoch epoch = node.metadata().strong().lossAcceptedAt();
+        return epoch != null && supports(ClusterVersion.V0_5) ? epoch.value() : 0;
     }
 
     @Override

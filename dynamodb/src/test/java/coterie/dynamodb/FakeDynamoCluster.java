@@ -39,6 +39,7 @@ final class FakeDynamoCluster {
     Consumer<Runnable> auditRecordWriter = Runnable::run;
     BiPredicate<Object, Runnable> holdsWorkerTask = (_, _) -> false;
     int jobRunnerCount = 2;
+    long lossEpoch;
     private final List<DynamoDb> nodes = new ArrayList<>();
     private final List<FakeEnvironment> environments = new ArrayList<>();
 
@@ -93,6 +94,11 @@ final class FakeDynamoCluster {
         @Override
         public boolean supports(ClusterVersion version) {
             return cluster.version.isAtLeast(version);
+        }
+
+        @Override
+        public long lossEpoch() {
+            return cluster.lossEpoch;
         }
 
         @Override

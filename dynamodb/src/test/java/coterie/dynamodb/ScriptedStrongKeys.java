@@ -109,6 +109,17 @@ final class ScriptedStrongKeys {
         return counts.getOrDefault(access, 0);
     }
 
+    /** Returns an action that takes the chosen keys back to their present state. */
+    Consumer<Predicate<Key>> checkpoint() {
+        Map<Key, Found> saved = new TreeMap<>(values);
+        return isLost ->
+                Stream.concat(saved.keySet().stream(), values.keySet().stream())
+                        .distinct()
+                        .filter(isLost)
+                        .toList()
+                        .forEach(key -> values.compute(key, (_, _) -> saved.get(key)));
+    }
+
     void applyMinorityWrites() {
         minorityWrites.values().forEach(Runnable::run);
         minorityWrites.clear();

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import coterie.dynamodb.ScriptedStrongKeys.Access;
 import coterie.dynamodb.ScriptedStrongKeys.Behavior;
+import coterie.dynamodb.table.StorageKeys;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -534,7 +536,7 @@ class StoreRulesTest {
     }
 
     @Test
-    void slowScanEndsPageEarlyOnlyWithoutLimitAndAfter1000Items() {
+    void slowScanEndsAtHalfTimeOnlyWithoutLimitAndAfter1000Items() {
         IntStream.range(0, 1_100)
                 .forEach(i -> cluster.callSuccessfully("PutItem", put("k" + i, "a")));
         ObjectNode scan = tableRequest().put("IndexName", "by-g");
@@ -545,6 +547,43 @@ class StoreRulesTest {
         keys.scriptNext(Access.RANGE, Behavior.SLOW_RESPONSE, 3_000);
         assertThat(cluster.callSuccessfully("Scan", scan.put("Limit", 1_100)).path("Count").asInt())
                 .isEqualTo(1_100);
+    }
+
+    @Test
+    void aPageThatWouldTimeOutEndsEarlyUnlessItsLimitIsSmall() {
+        IntStream.range(0, 300)
+                .forEach(i -> cluster.callSuccessfully("PutItem", put("k" + i, "a")));
+        for (int limit : List.of(100, 300)) {
+            keys.scriptNext(Access.RANGE, Behavior.SLOW_RESPONSE, 4_500);
+            ObjectNode page =
+                    cluster.callSuccessfully(
+                            "Scan", tableRequest().put("IndexName", "by-g").put("Limit", limit));
+            assertThat(page.path("Count").asInt()).isBetween(100, 299);
+            assertThat(page.has("LastEvaluatedKey")).isTrue();
+        }
+    }
+
+    @Test
+    void anIndexIsUnreadableAfterALossUntilItIsRebuilt() {
+        cluster.callSuccessfully("PutItem", put("k", "a"));
+        long id =
+                UUID.fromString(
+                                cluster.call("DescribeTable", tableRequest())
+                                        .findPath("TableId")
+                                        .asText())
+                        .getMostSignificantBits();
+        var rollBack = keys.checkpoint();
+        cluster.callSuccessfully("PutItem", put("k", "b"));
+        time.advanceMillis(100);
+        warmTableCaches(0);
+        rollBack.accept(key -> key.bucket().equals(StorageKeys.bucket(id)));
+        cluster.lossEpoch = 7;
+        assertThat(cluster.call("Scan", tableRequest().put("IndexName", "by-g")).toString())
+                .contains("by-g is being rebuilt");
+        assertThat(cluster.call("DescribeTable", tableRequest()).toString())
+                .doesNotContainPattern("(Table|Index)Status...ACTIVE");
+        time.advanceMillis(20_000);
+        assertIndexMatchesTable("g");
     }
 
     @Test

@@ -12,14 +12,24 @@ import picocli.CommandLine.Option;
         name = "accept-loss",
         description = {
             "Resumes strong keys after most replicas are PERMANENTLY lost.",
-            "These keys continue from the newest remaining copy. Their last writes may be lost, and"
-                    + " their locks may issue a fencing token twice. Other keys are not affected. Every"
+            "These keys continue from the newest remaining copy. Their last writes may be lost,"
+                    + " recent transactions may be partially applied, and locks may issue a fencing token twice."
+                    + " DynamoDB indexes are rebuilt, and change feeds start again. Every"
                     + " member must be running, with an empty data directory if necessary, or be in the"
                     + " process of removal."
         },
         footer = "coterie accept-loss --epoch 7",
         mixinStandardHelpOptions = true)
 public final class AcceptLossCommand implements Subcommand {
+
+    private static final String CONSEQUENCES =
+            """
+            Recent transactions may be partially applied, and a retry may apply one twice: check rules that span keys.
+            Locks may be granted again: stop their earlier holders.
+            If the upgrade to 0.5 is final:
+              DynamoDB indexes are now rebuilt, and can be read again when their table is ACTIVE.
+              Change feed cursors return 410, and consumers must start again.
+            """;
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
@@ -38,6 +48,7 @@ public final class AcceptLossCommand implements Subcommand {
         try (StandardOutput console = new StandardOutput()) {
             console.line("accepted; 'status' shows the partitions that remain to be fetched");
         }
+        System.err.print(CONSEQUENCES);
         return 0;
     }
 }

@@ -136,6 +136,9 @@ final class PageOperation {
         if (index.isGlobal() && request.path("ConsistentRead").asBoolean()) {
             throw validation("Consistent reads are not supported on global secondary indexes");
         }
+        if (table.isRebuilding()) {
+            throw index.rebuildingError();
+        }
         if (!index.isActive()) {
             throw validation("Cannot read from backfilling global secondary index: {}", name);
         }

@@ -73,6 +73,10 @@ public final class Catalog {
         return new Content("", table.encode());
     }
 
+    private Table asSeen(Table stored) {
+        return stored.asSeenAfterLoss(loop.node.lossEpoch());
+    }
+
     private static Table decode(Found found) {
         return Table.decode(found.content().bytes());
     }
@@ -115,7 +119,8 @@ public final class Catalog {
         CacheEntry cacheEntry =
                 new CacheEntry(
                         loop.nanos(),
-                        scope.read(keyOf(name)).thenApply(found -> found.map(Catalog::decode)));
+                        scope.read(keyOf(name))
+                                .thenApply(found -> found.map(Catalog::decode).map(this::asSeen)));
         cache.putLast(name, cacheEntry);
         if (cache.size() > MAX_CACHED) {
             cache.pollFirstEntry();
@@ -155,7 +160,10 @@ public final class Catalog {
     }
 
     public CompletableFuture<Void> create(Scope scope, Table table) {
-        return scope.write(keyOf(table.name()), Condition.Absent.ABSENT, encode(table))
+        return scope.write(
+                        keyOf(table.name()),
+                        Condition.Absent.ABSENT,
+                        encode(table.withLossEpoch(loop.node.lossEpoch())))
                 .thenAccept(isCreated -> {
                     if (!isCreated) {
                         throw new DynamoException(
@@ -200,6 +208,30 @@ public final class Catalog {
                 });
     }
 
+    /** Starts a table's jobs again, unless that has been done since the last accepted loss. */
+    CompletableFuture<?> recoverFromLoss(Scope scope, String name) {
+        long epoch = loop.node.lossEpoch();
+        return read(scope, name)
+                .thenCompose(found -> {
+                    Table table = found.orElse(null);
+                    if (table == null || table.lossEpoch() >= epoch) {
+                        return Futures.done();
+                    }
+                    if (table.isDeleting()) {
+                        return Futures.forEach(
+                                Job.requiredByChange(table, table),
+                                job ->
+                                        scope.write(
+                                                job.key(), Condition.Always.ALWAYS, job.encode()));
+                    }
+                    return change(
+                                    scope,
+                                    name,
+                                    old -> TableChanges.rebuildIndexes(old, epoch, loop.random()))
+                            .thenRun(() -> {});
+                });
+    }
+
     /** Activates the indexes that a job has filled, unless the job has been replaced meanwhile. */
     CompletableFuture<TableChange> finishBackfill(Scope scope, Job job, Condition jobUnchanged) {
         return change(
@@ -241,7 +273,7 @@ public final class Catalog {
                             .thenCompose(conflict -> {
                                 cache.remove(name);
                                 if (conflict.isEmpty()) {
-                                    return completedFuture(new TableChange(old, next));
+                                    return completedFuture(new TableChange(old, asSeen(next)));
                                 }
                                 if (scope.isPastHalfTimeout() || !extraParts.isEmpty()) {
                                     throw Scope.contentionError();

@@ -36,14 +36,16 @@ record Job(long id, String table, boolean isDrop, long revision, KeyRange remain
      */
     static List<Job> requiredByChange(Table old, Table next) {
         List<Job> jobs = new ArrayList<>();
+        boolean isRebuild = old.lossEpoch() != next.lossEpoch();
         for (Index index : old.indexes()) {
-            if (next.isDeleting() || next.index(index.name()) == null) {
+            if (next.isDeleting() || isRebuild || next.index(index.name()) == null) {
                 jobs.add(create(index.id(), next, true));
             }
         }
         boolean hasNewIndex =
                 next.indexes().stream().anyMatch(index -> old.index(index.name()) == null);
         if (next.isDeleting()
+                || isRebuild
                 || hasNewIndex
                 || !Objects.equals(old.timeToLiveAttribute(), next.timeToLiveAttribute())) {
             jobs.add(create(next.id(), next, next.isDeleting()));

@@ -39,6 +39,7 @@ public final class JobRunner {
 
     private final Store store;
     private final Loop loop;
+    private final LossRecovery lossRecovery;
     private Map<String, Long> firstSeenNanos = Map.of();
     private boolean hasMadeProgress;
 
@@ -48,6 +49,7 @@ public final class JobRunner {
     public JobRunner(Store store) {
         this.store = store;
         this.loop = store.loop();
+        this.lossRecovery = new LossRecovery(loop, store.catalog());
     }
 
     public void start() {
@@ -78,7 +80,9 @@ public final class JobRunner {
                         null,
                         false);
         Futures.detach(
-                listJobs(new RangePages(new Scope(loop), jobKeys, 0))
+                lossRecovery
+                        .runIfDue()
+                        .thenCompose(_ -> listJobs(new RangePages(new Scope(loop), jobKeys, 0)))
                         .thenCompose(this::advanceAll)
                         .whenComplete((_, _) -> schedule()));
     }

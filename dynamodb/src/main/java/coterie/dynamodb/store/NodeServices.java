@@ -18,6 +18,11 @@ public interface NodeServices {
     /** The cluster time, or {@link Value#NO_TIME} until the node has received it. */
     long clusterMillis();
 
+    /**
+     * The epoch of the last accepted loss of strong keys, or 0 if there is none to recover from.
+     */
+    long lossEpoch();
+
     /** Whether strong keys are in use, and this node is the first reachable primary of the key. */
     boolean isFirstReachablePrimary(Key key);
 

@@ -13,10 +13,11 @@ import coterie.replication.api.RangeRequest;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.KeyRange;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -28,19 +29,22 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PageReader {
     static final int MAX_BYTES = 1 << 20;
-    private static final int PARALLEL_ITEM_READS = 16;
+    private static final int PARALLEL_ITEM_READS = 32;
 
     /**
-     * A page may end early when time runs short, because a megabyte of small index entries might
-     * never be read in time. Many clients treat a short page as the last one, so this requires a
-     * request without a limit, and at least this many items.
+     * A page ends early rather than time out on every attempt. Many clients treat a short page as
+     * the last one, so it must have at least this many items.
      */
-    private static final int MIN_ITEMS_TO_END_EARLY = 1_000;
+    private static final int MIN_ITEMS_TO_END_EARLY = 100;
+
+    /** With this many items, a page without a limit ends after half of the timeout. */
+    private static final int AMPLE_ITEMS = 1_000;
 
     private final Scope scope;
     private final EntryCollector collector;
     private final PageRequest request;
     private final List<Item> items = new ArrayList<>();
+    private final Deque<RangeOutcome.Entry> fetched = new ArrayDeque<>();
     private @Nullable TruncatedGroup truncatedGroup;
     private byte[] lastOfferedPosition = {};
     private long bytes;
@@ -134,6 +138,9 @@ public final class PageReader {
         return read(pages)
                 .exceptionally(failure -> {
                     DynamoException error = Futures.asError(failure);
+                    if (mayEndEarly()) {
+                        return new Page(List.copyOf(items), true);
+                    }
                     throw scope.remainingNanos() > 0
                             ? error
                             : new DynamoException(
@@ -142,55 +149,72 @@ public final class PageReader {
                                             "{}. The page had {} items by then; a lower Limit may help",
                                             error.getMessage(),
                                             items.size()));
+                })
+                .thenApply(page -> {
+                    // The node may have learned of a loss since it read the description.
+                    Index index = request.index();
+                    if (index != null
+                            && request.table().lossEpoch() < scope.loop.node.lossEpoch()) {
+                        throw index.rebuildingError();
+                    }
+                    return page;
                 });
     }
 
     private CompletableFuture<Page> read(RangePages pages) {
-        if (pages.remainingRange() == null) {
+        Index index = request.index();
+        while (index == null && !fetched.isEmpty() && !isFull()) {
+            RangeOutcome.Entry entry = nextEntry();
+            offer(entry.key().bytes(), StoredItem.of(entry.strongValue()).item());
+        }
+        boolean isAllFetched = pages.remainingRange() == null;
+        if (isAllFetched && fetched.isEmpty()) {
             if (truncatedGroup != null) {
                 truncatedGroup.flush(this::addToPage);
             }
             return completedFuture(new Page(items, isFull()));
         }
-        // Fetches the number of items still needed, plus the number of entries skipped so far.
-        int limit =
+        if (isFull() || mayEndEarly()) {
+            return completedFuture(new Page(items, true));
+        }
+        // The number of items still needed, plus the number of entries skipped so far.
+        int wanted =
                 Math.clamp(
                         (long) request.limit() + examinedEntries - 2L * items.size(),
                         1,
                         RangeRequest.MAX_LIMIT);
-        return pages.next(limit, (int) Math.max(RangePages.SMALL_PAGE_BYTES, MAX_BYTES - bytes))
+        // A batch spans partitions, or a scan would take a round trip for each of them.
+        int batch = Math.min(wanted, PARALLEL_ITEM_READS);
+        if (index != null && (isAllFetched || fetched.size() >= batch)) {
+            return readIndexedItems(index, batch).thenCompose(_ -> read(pages));
+        }
+        return pages.next(
+                        wanted - fetched.size(),
+                        (int) Math.max(RangePages.SMALL_PAGE_BYTES, MAX_BYTES - bytes))
                 .thenCompose(entries -> {
-                    examinedEntries += entries.size();
-                    return consumeEntries(entries.iterator(), pages);
+                    fetched.addAll(entries);
+                    return read(pages);
                 });
     }
 
-    private CompletableFuture<Page> consumeEntries(
-            Iterator<RangeOutcome.Entry> entries, RangePages pages) {
-        Index index = request.index();
-        while (index == null && entries.hasNext() && !isFull()) {
-            RangeOutcome.Entry entry = entries.next();
-            offer(entry.key().bytes(), StoredItem.of(entry.strongValue()).item());
-        }
-        boolean hasMore = entries.hasNext() || pages.remainingRange() != null;
-        boolean mayEndEarly =
-                request.limit() == Integer.MAX_VALUE && items.size() >= MIN_ITEMS_TO_END_EARLY;
-        if (isFull() || (hasMore && mayEndEarly && scope.isPastHalfTimeout())) {
-            return completedFuture(new Page(items, true));
-        }
-        return index != null && entries.hasNext()
-                ? readIndexedItems(index, entries).thenCompose(_ -> consumeEntries(entries, pages))
-                : read(pages);
+    private RangeOutcome.Entry nextEntry() {
+        examinedEntries++;
+        return fetched.remove();
+    }
+
+    private boolean mayEndEarly() {
+        return (request.limit() == Integer.MAX_VALUE && items.size() >= AMPLE_ITEMS)
+                ? scope.isPastHalfTimeout()
+                : items.size() >= MIN_ITEMS_TO_END_EARLY && scope.remainingNanos() < Loop.SECOND;
     }
 
     /** Reads the items of the next few index entries. */
-    private CompletableFuture<Void> readIndexedItems(
-            Index index, Iterator<RangeOutcome.Entry> entries) {
+    private CompletableFuture<Void> readIndexedItems(Index index, int count) {
         String bucket = StorageKeys.bucket(request.table().id());
         Map<Key, CompletableFuture<StoredItem>> reads = new HashMap<>();
         CompletableFuture<Void> inOrder = Futures.done();
-        while (entries.hasNext() && reads.size() < PARALLEL_ITEM_READS) {
-            RangeOutcome.Entry entry = entries.next();
+        while (!fetched.isEmpty() && reads.size() < count) {
+            RangeOutcome.Entry entry = nextEntry();
             Key itemKey = Key.of(bucket, requireNonNull(entry.strongValue()).content().bytes());
             inOrder =
                     inOrder.thenAcceptBoth(

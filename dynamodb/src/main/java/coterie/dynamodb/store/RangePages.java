@@ -19,6 +19,9 @@ final class RangePages {
     /** A small table leaves most partitions empty, so up to this many are read ahead. */
     private static final int MAX_PREFETCHED = 16;
 
+    /** A large ring is read further ahead, so that crossing it takes this many round trips. */
+    private static final int MAX_ROUND_TRIPS = 32;
+
     static final int SMALL_PAGE_BYTES = 64 << 10;
 
     private final Scope scope;
@@ -53,7 +56,11 @@ final class RangePages {
                 range.from() == null && !prefetched.isEmpty()
                         ? prefetched.remove()
                         : scope.range(range, limit, maxBytes);
-        while (prefetched.size() < Math.min(partitionsRead - 1, MAX_PREFETCHED)
+        int window =
+                Math.max(
+                        MAX_PREFETCHED,
+                        scope.loop.node.partitioner().partitions() / MAX_ROUND_TRIPS);
+        while (prefetched.size() < Math.min(partitionsRead - 1, window)
                 && nextPartition + prefetched.size() < endPartition) {
             prefetched.add(
                     scope.range(

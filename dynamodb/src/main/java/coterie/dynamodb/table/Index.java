@@ -1,5 +1,7 @@
 package coterie.dynamodb.table;
 
+import coterie.dynamodb.value.DynamoException;
+import coterie.dynamodb.value.ErrorType;
 import coterie.dynamodb.value.Item;
 import java.util.List;
 import java.util.Set;
@@ -27,6 +29,15 @@ public record Index(
     /** Whether its partition key or its sort key has several attributes. */
     public boolean isMultiAttribute() {
         return keyAttributes.size() > (keyAttributes.getLast().isPartitionKey() ? 1 : 2);
+    }
+
+    /** The response to a read during a rebuild. SDKs retry it. */
+    public DynamoException rebuildingError() {
+        return new DynamoException(
+                ErrorType.INTERNAL_SERVER_ERROR,
+                "The index "
+                        + name
+                        + " is being rebuilt after a loss of data; it can be read when its table is ACTIVE");
     }
 
     public boolean projects(String attribute) {

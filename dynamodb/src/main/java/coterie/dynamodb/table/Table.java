@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It is stored as a JSON object. {@code Table} is what {@code DescribeTable} returns. The other
  * fields are {@code Format}, {@code Revision}, {@code Id}, {@code IndexIds}, {@code Tags}, {@code
- * NextCount} and {@code TimeToLiveAttribute}, and those of {@link NoOpTableOptions}.
+ * NextCount}, {@code LossEpoch} and {@code TimeToLiveAttribute}, and those of {@link
+ * NoOpTableOptions}.
  */
 public final class Table {
     private static final int FORMAT_0_3 = 1;
@@ -78,7 +79,7 @@ public final class Table {
                 indexKeys,
                 projectsAll ? null : projected,
                 isGlobal,
-                !index.has("Backfilling"));
+                !index.has("Backfilling") && !isRebuilding());
     }
 
     public static Table decode(byte[] bytes) {
@@ -131,6 +132,35 @@ public final class Table {
 
     public boolean isDeleting() {
         return description().path("TableStatus").asText().equals("DELETING");
+    }
+
+    /** Whether all indexes are incomplete because of an accepted loss. */
+    public boolean isRebuilding() {
+        return description().path("TableStatus").asText().equals("UPDATING");
+    }
+
+    /** The epoch of the last loss that was accepted before the indexes got their ids, or 0. */
+    public long lossEpoch() {
+        return stored.path("LossEpoch").asLong();
+    }
+
+    public Table withLossEpoch(long epoch) {
+        return epoch == lossEpoch() ? this : new Table(stored.deepCopy().put("LossEpoch", epoch));
+    }
+
+    /** Shows the indexes as incomplete if they predate this loss, even before a rebuild starts. */
+    public Table asSeenAfterLoss(long epoch) {
+        if (lossEpoch() >= epoch || indexes.isEmpty() || isDeleting()) {
+            return this;
+        }
+        ObjectNode copy = stored.deepCopy();
+        for (JsonNode index :
+                copy.withObjectProperty("Table")
+                        .put("TableStatus", "UPDATING")
+                        .path(GLOBAL_INDEXES)) {
+            ((ObjectNode) index).put("IndexStatus", "CREATING").put("Backfilling", true);
+        }
+        return new Table(copy);
     }
 
     public @Nullable String timeToLiveAttribute() {

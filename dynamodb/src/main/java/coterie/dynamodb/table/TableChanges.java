@@ -222,9 +222,27 @@ public final class TableChanges {
         return description;
     }
 
+    /** Replaces each index with an empty one, by giving it a new id. The item counts become due. */
+    public static Table rebuildIndexes(Table old, long lossEpoch, RandomGenerator random) {
+        if (old.lossEpoch() >= lossEpoch) {
+            return old;
+        }
+        return old.asSeenAfterLoss(lossEpoch)
+                .withLossEpoch(lossEpoch)
+                .nextRevision(stored -> {
+                    // A lost revision may still identify a job's run, so it is not used again.
+                    stored.put("Revision", old.revision() + (lossEpoch << Integer.SIZE));
+                    stored.remove("NextCount");
+                    for (Index index : old.indexes()) {
+                        stored.withObjectProperty("IndexIds").put(index.name(), random.nextLong());
+                    }
+                });
+    }
+
     public static Table activateIndexes(Table old) {
         return old.nextRevision(stored ->
-                stored.path("Table")
+                stored.withObjectProperty("Table")
+                        .put("TableStatus", "ACTIVE")
                         .path(Table.GLOBAL_INDEXES)
                         .forEach(index ->
                                 ((ObjectNode) index)

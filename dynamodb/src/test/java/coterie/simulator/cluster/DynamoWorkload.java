@@ -138,7 +138,7 @@ final class DynamoWorkload {
         }
     }
 
-    private static DynamoDb startDynamoDb(SimulatedProcess process) {
+    static DynamoDb startDynamoDb(SimulatedProcess process) {
         DynamoDb node =
                 new DynamoDb(
                         process.node(),
