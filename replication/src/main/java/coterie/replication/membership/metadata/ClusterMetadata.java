@@ -411,7 +411,9 @@ public record ClusterMetadata(
         if (!strong.isInUse()) {
             return rejected(Reason.CONFLICT, "this cluster has never had strong keys");
         }
-        return with(
+        ClusterMetadata renewed =
+                supports(ClusterVersion.V0_5) ? withNewFeeds(expectedEpoch.next()) : this;
+        return renewed.with(
                 membership.skipToEpoch(expectedEpoch.next()),
                 strong.withLossAcceptedAt(expectedEpoch.next()));
     }

@@ -40,6 +40,13 @@ class BucketCommandsTest {
         return state.bucket("b");
     }
 
+    @Test
+    void anAcceptedLossInvalidatesFeedCursors() throws MalformedException {
+        Command disk = new Command.SetDisk(new NodeId("n1"), 1);
+        assertThat(after(setN(3), disk, new Command.AcceptLoss(Epoch.FIRST)).feedId())
+                .isNotIn(0L, after(setN(3), disk).feedId());
+    }
+
     private static Command.SetBucket setN(int n) {
         return new Command.SetBucket(
                 "b",
