@@ -271,7 +271,9 @@ public final class Bucket<T> {
 
     /**
      * Deletes the keys with this prefix, which must not be empty. This is not atomic: a key that is
-     * written meanwhile may survive, and after a failure the call can be repeated.
+     * written meanwhile may survive, and after a failure the call can be repeated. It deletes what
+     * it can and then fails with the code {@code partial} if too few replicas were read, or if a
+     * region is unreachable and the client lacks {@link Options#local}.
      *
      * @return the number of deleted keys
      */

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.net.URLDecoder;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -23,17 +22,32 @@ import org.jspecify.annotations.Nullable;
  */
 public record KeyPage(List<String> keys, @Nullable String next) {
 
-    /** Marks a partial page. A third component would break callers' record patterns. */
-    private static final class PartialKeys extends ArrayList<String> {
-        private static final long serialVersionUID = 1L;
-    }
-
     /**
      * Whether too few replicas responded, so that the page may lack keys or include deleted ones. A
      * client that sends {@code Coterie-R} fails instead if fewer than that respond.
      */
     public boolean isPartial() {
-        return keys instanceof PartialKeys;
+        return PageContents.isPartial(keys);
+    }
+
+    /** The regions that were unreachable. The page lacks their recent writes and deletes. */
+    public List<String> missingRegions() {
+        return PageContents.missingRegions(keys);
+    }
+
+    /** A stream has no place for this, and must stay available in a network partition. */
+    private boolean warnIfIncomplete() {
+        if (!isPartial() && missingRegions().isEmpty()) {
+            return false;
+        }
+        System.getLogger("coterie.client")
+                .log(
+                        System.Logger.Level.WARNING,
+                        "a listing may lack keys or include deleted ones: "
+                                + (missingRegions().isEmpty()
+                                        ? "too few replicas responded"
+                                        : "the regions " + missingRegions() + " are unreachable"));
+        return true;
     }
 
     /**
@@ -45,11 +59,13 @@ public record KeyPage(List<String> keys, @Nullable String next) {
                     private Iterator<String> page = Collections.emptyIterator();
                     private @Nullable String after;
                     private boolean isLast;
+                    private boolean hasWarned;
 
                     @Override
                     public boolean hasNext() {
                         while (!page.hasNext() && !isLast) {
                             KeyPage nextPage = fetchPage.apply(after);
+                            hasWarned = hasWarned || nextPage.warnIfIncomplete();
                             page = nextPage.keys().iterator();
                             after = nextPage.next();
                             isLast = after == null;
@@ -80,10 +96,10 @@ public record KeyPage(List<String> keys, @Nullable String next) {
                 send.apply(Request.of("GET", path + query)),
                 response -> {
                     JsonNode page = response.successful().json();
-                    List<String> keys =
-                            page.path("partial").asBoolean()
-                                    ? new PartialKeys()
-                                    : new ArrayList<>();
+                    PageContents<String> keys = new PageContents<>();
+                    keys.isPartial = page.path("partial").asBoolean();
+                    page.path("missingRegions")
+                            .forEach(region -> keys.missingRegions.add(region.asText()));
                     page.path("keys")
                             .forEach(key ->
                                     keys.add(

@@ -17,6 +17,9 @@ final class PrefixDelete {
     private final DeleteCursor cursor;
     private final CompletableFuture<Long> result = new CompletableFuture<>();
 
+    /** Why keys may have survived, or null. */
+    private @Nullable String gap;
+
     private PrefixDelete(
             Function<Request, CompletableFuture<Response>> send,
             int attempts,
@@ -71,8 +74,18 @@ final class PrefixDelete {
             return;
         }
         response.successful();
+        if (page.has("missingRegions") && !response.wasRequestedWith("Coterie-Quorum", "local")) {
+            gap = "the regions " + page.get("missingRegions") + " are unreachable";
+        } else if (page.path("partial").asBoolean()) {
+            gap = "too few replicas were read";
+        }
         if (cursor.advance(page)) {
             deletePage();
+        } else if (gap != null) {
+            String detail =
+                    "keys may remain, because " + gap + "; deleted keys: " + cursor.deletedCount();
+            result.completeExceptionally(
+                    new CoterieException(response.status(), "partial", detail, true, null));
         } else {
             result.complete(cursor.deletedCount());
         }

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -17,10 +16,20 @@ import org.jspecify.annotations.Nullable;
  */
 public record RangePage<T>(List<Versioned<T>> entries, @Nullable Range next) {
 
+    /** See {@link KeyPage#isPartial}. */
+    public boolean isPartial() {
+        return PageContents.isPartial(entries);
+    }
+
+    /** See {@link KeyPage#missingRegions}. */
+    public List<String> missingRegions() {
+        return PageContents.missingRegions(entries);
+    }
+
     static <T> RangePage<T> parse(
             Range range, Response response, Function<DocumentCodec.Entry, Versioned<T>> decode) {
         byte[] body = response.successful().body();
-        List<Versioned<T>> entries = new ArrayList<>();
+        PageContents<Versioned<T>> entries = new PageContents<>();
         Range next = null;
         try (JsonParser parser = DocumentCodec.JSON.createParser(body)) {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
@@ -29,6 +38,14 @@ public record RangePage<T>(List<Versioned<T>> entries, @Nullable Range next) {
                     entries.add(decode.apply(DocumentCodec.readEntry(parser, body)));
                 } else if (token == JsonToken.VALUE_STRING && "next".equals(parser.currentName())) {
                     next = range.remainderAfter(parser.getText());
+                } else if (token == JsonToken.VALUE_TRUE
+                        && "partial".equals(parser.currentName())) {
+                    entries.isPartial = true;
+                } else if (token == JsonToken.START_ARRAY
+                        && "missingRegions".equals(parser.currentName())) {
+                    while (parser.nextToken() == JsonToken.VALUE_STRING) {
+                        entries.missingRegions.add(parser.getText());
+                    }
                 }
             }
         } catch (IOException e) {

@@ -11,6 +11,14 @@ const KEYS_PER_PAGE = 25;
 const CONCURRENT_READS = 4;
 
 /** @typedef {{key: string, size: string, modified: string}} Row */
+/** @typedef {{partial?: boolean, missingRegions?: string[], missingReplicas?: string[]}} Coverage */
+
+/** Returns why a page may have missed keys, or an empty string. @param {Coverage} page */
+function describeGap({ partial, missingRegions, missingReplicas }) {
+  if (missingRegions) return missingRegions.map((name) => `the region ${name} is unreachable`).join(" and ");
+  if (partial) return "too few replicas responded";
+  return missingReplicas ? `${missingReplicas.join(", ")} did not respond` : "";
+}
 
 /** @param {Bucket} bucket @param {string=} key */
 const linkTo = (bucket, key) =>
@@ -58,7 +66,7 @@ export function keysView() {
   const selectedBucket = () => ({ name: bucketInput.value, strong: strongCheckbox.checked });
   /** @type {{buckets: Bucket[], complete: boolean} | undefined} */
   let bucketListing;
-  /** @type {{bucket: Bucket, rows: Row[], next?: string} | undefined} */
+  /** @type {{bucket: Bucket, rows: Row[], next?: string, gap: string} | undefined} */
   let keyListing;
   let selectedKey = "";
 
@@ -140,13 +148,14 @@ export function keysView() {
         : queryString(after ? { after } : {});
     const pageUrl = () =>
       `${pathOf(bucket)}?${queryString({ limit: String(KEYS_PER_PAGE), prefix: prefixInput.value })}&${range}`;
+    const earlierGap = (after && keyListing?.gap) || "";
     keyListing = undefined;
     keysLoader(
       async () => (bucket.name ? fetchJson(pageUrl(), { headers }) : { keys: [] }),
-      (/** @type {{keys: (string | {key: string})[], next?: string}} */ page) => {
+      (/** @type {{keys: (string | {key: string})[], next?: string} & Coverage} */ page) => {
         const names = page.keys.map((entry) => (typeof entry === "string" ? entry : entry.key));
         const rows = [...previousRows, ...names.map((key) => ({ key, size: "", modified: "" }))];
-        keyListing = { bucket, rows, next: page.next };
+        keyListing = { bucket, rows, next: page.next, gap: describeGap(page) || earlierGap };
         renderKeys();
         if (after) keysPanel.querySelectorAll("a")[previousRows.length]?.focus();
         readMetadata(bucket, rows);
@@ -172,7 +181,7 @@ export function keysView() {
 
   function renderKeys() {
     if (!keyListing) return;
-    const { bucket, rows, next } = keyListing;
+    const { bucket, rows, next, gap } = keyListing;
     const cells = rows.map((row) => [
       h(
         "a",
@@ -184,6 +193,7 @@ export function keysView() {
     ]);
     show(
       keysPanel,
+      gap !== "" && note(`Keys may be missing, because ${gap}.`),
       rows.length > 0 ? table("Keys", ["Key", "Size", "Last modified"], cells) : note("No keys."),
       (rows.length > 0 || next !== undefined) &&
         h(
@@ -202,6 +212,7 @@ export function keysView() {
     const description = prefix ? `every key that starts with '${prefix}'` : "every key";
     if (!confirm(`Delete ${description} in ${bucket.name}${bucket.strong ? " (strong)" : ""}? This cannot be undone.`))
       return;
+    let gap = "";
     keyListing = undefined;
     keysLoader(
       async () => {
@@ -211,15 +222,17 @@ export function keysView() {
         do {
           show(keysPanel, note(`Deleting. ${formatCount(deletedCount, "key")} so far.`));
           const selection = queryString({ ...(prefix ? { prefix } : { all: "true" }), ...(after && { after }) });
-          /** @type {{deleted: number, next?: string}} */
+          /** @type {{deleted: number, next?: string} & Coverage} */
           const page = await fetchJson(`${pathOf(bucket)}?${selection}`, { method: "DELETE" });
           deletedCount += page.deleted;
+          gap = describeGap(page) || gap;
           after = page.next;
         } while (after !== undefined);
         return deletedCount;
       },
       (deletedCount) => {
-        show(keysPanel, note(`Deleted ${formatCount(deletedCount, "key")}.`));
+        const warning = gap && ` Others may remain, because ${gap}.`;
+        show(keysPanel, note(`Deleted ${formatCount(deletedCount, "key")}.${warning}`));
         openEditor(selectedBucket(), selectedKey);
       },
     );

@@ -231,5 +231,8 @@ public final class ListRoute {
                     "missingReplicas",
                     coverage.missingReplicas().stream().map(NodeId::value).toList());
         }
+        if (!coverage.missingRegions().isEmpty()) {
+            document.put("missingRegions", coverage.missingRegions());
+        }
     }
 }

@@ -243,7 +243,9 @@ public record PrefixDeleteRoute(
             // A partial listing of all replicas only has too many keys, which does no harm here.
             this.coverage =
                     new AtomicReference<>(
-                            listed.missingReplicas().isEmpty() ? Coverage.COMPLETE : listed);
+                            listed.missingReplicas().isEmpty()
+                                    ? Coverage.withoutRegions(listed.missingRegions())
+                                    : listed);
         }
 
         @Override
