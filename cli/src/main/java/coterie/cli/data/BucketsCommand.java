@@ -1,5 +1,7 @@
 package coterie.cli.data;
 
+import coterie.cli.api.Regions;
+import coterie.cli.options.CoverageWarning;
 import coterie.cli.options.DocumentCommand;
 import coterie.cli.output.StandardOutput;
 import coterie.cli.output.TextTable;
@@ -41,6 +43,9 @@ public final class BucketsCommand extends DocumentCommand<BucketsDocument> {
             System.err.println(
                     "coterie: warning: the list may be incomplete, because a member did not report"
                             + " all its buckets");
+            new Regions(client().status())
+                    .unreachable()
+                    .forEach(new CoverageWarning("buckets may be missing")::addMissingRegion);
         }
     }
 }

@@ -101,6 +101,15 @@ public final class DropCommand implements Subcommand {
                     "coterie: warning: pending hints, whose writes survive unless a primary had them: "
                             + hints);
         }
+        if (!warning.missingRegions().isEmpty()
+                && !"local".equalsIgnoreCase(headers.get("Coterie-Quorum"))) {
+            throw new ProblemException(
+                    "incomplete: the keys that exist only in "
+                            + String.join(", ", warning.missingRegions())
+                            + " remain, and so do the bucket's properties;"
+                            + " repeat the command when 'status' is safe, "
+                            + "or limit it to this region with --quorum local");
+        }
         if (prefix == null) {
             deleteProperties(api);
         }

@@ -1,31 +1,43 @@
 package coterie.cli.options;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 
-/** Warns once that a command for many keys has continued without some replicas. */
+/** Warns once that a command for many keys has continued without some replicas or regions. */
 public final class CoverageWarning {
 
     private final String consequence;
+    private final Set<String> missingRegions = new TreeSet<>();
     private volatile boolean isPrinted;
 
     public CoverageWarning(String consequence) {
         this.consequence = consequence;
     }
 
+    /** Whether it has warned of missing replicas. */
     public boolean isPrinted() {
         return isPrinted;
     }
 
-    /** Warns if this page of a listing, a range read or a delete names missing replicas. */
-    public void check(JsonNode page) {
-        List<String> missing = new ArrayList<>();
-        page.path("missingReplicas").forEach(node -> missing.add(node.asText()));
-        printMissing(missing);
+    public List<String> missingRegions() {
+        return List.copyOf(missingRegions);
     }
 
-    void printMissing(List<String> missing) {
+    public void addMissingRegion(String region) {
+        if (missingRegions.add(region)) {
+            System.err.println(
+                    "coterie: warning: %s: the region %s is unreachable"
+                            .formatted(consequence, region));
+        }
+    }
+
+    /** Warns of what this page of a listing, a range read or a delete has missed. */
+    public void check(JsonNode page) {
+        page.path("missingRegions").forEach(region -> addMissingRegion(region.asText()));
+        List<String> missing =
+                page.path("missingReplicas").valueStream().map(JsonNode::asText).toList();
         if (!missing.isEmpty()) {
             print(
                     "writes that are stored only on "

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
@@ -123,21 +125,24 @@ public final class KeyPages {
                 + (prefix == null ? "" : "&prefix=" + KeyParameters.percentEncode(prefix));
     }
 
-    /** Warns if the page of a range read names missing replicas. It skips the values. */
+    /** Warns if the page of a range read names missing replicas or regions. It skips the values. */
     public void checkCoverage(byte[] page) throws IOException {
+        ObjectNode coverage = JsonNodeFactory.instance.objectNode();
         try (JsonParser parser = Json.FACTORY.createParser(page)) {
             parser.nextToken();
             for (String name = parser.nextFieldName();
                     name != null;
                     name = parser.nextFieldName()) {
                 parser.nextToken();
-                if (name.equals("missingReplicas")) {
-                    warning.printMissing(List.of(parser.nextTextValue()));
-                    return;
+                if (name.equals("missingReplicas") || name.equals("missingRegions")) {
+                    while (parser.nextToken() == JsonToken.VALUE_STRING) {
+                        coverage.withArrayProperty(name).add(parser.getText());
+                    }
                 }
                 parser.skipChildren();
             }
         }
+        warning.check(coverage);
     }
 
     /**

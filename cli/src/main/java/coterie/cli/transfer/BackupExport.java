@@ -1,10 +1,14 @@
 package coterie.cli.transfer;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import coterie.cli.records.ExportLine;
 import coterie.cli.records.LineBuffer;
 import coterie.cli.transfer.ExportIndex.BucketPart;
+import coterie.dynamodb.table.Table;
+import coterie.dynamodb.value.DynamoJson;
+import coterie.dynamodb.value.Item;
 import coterie.http.ExportDocuments;
 import coterie.http.keys.ObjectDocument;
 import coterie.ring.Key;
@@ -18,9 +22,10 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /** Writes the directory of {@code export-all} from backups. A second run starts over. */
-final class BackupExport implements BackupReader.Visitor {
+final class BackupExport implements BackupReader.ItemVisitor {
 
     /**
      * Replaces the cluster's id in the index, so that an export from a live cluster cannot resume
@@ -53,8 +58,14 @@ final class BackupExport implements BackupReader.Visitor {
         backups.unconfirmedPartitions()
                 .forEach(partition ->
                         omissions.add(Omissions.Kind.UNCONFIRMED_PARTITION, partition));
-        backups.tables().forEach(table -> omissions.add(Omissions.Kind.TABLE, table.name()));
+        Map<String, TableDefinition> tables = new TreeMap<>();
+        backups.tables().forEach(table -> tables.put(table.name(), TableDefinition.of(table)));
         backups.read(this, _ -> {});
+        for (String table : tables.keySet()) {
+            if (!files.containsKey(BucketPart.ofTable(table))) {
+                lines.add(fileOf(BucketPart.ofTable(table)), TableExport.NO_ITEMS.getBytes(UTF_8));
+            }
+        }
         lines.flush();
         omissions.save();
         for (Path file : files.values()) {
@@ -66,6 +77,7 @@ final class BackupExport implements BackupReader.Visitor {
                         PLACEHOLDER_CLUSTER_ID,
                         ExportDocuments.allProperties(backups.metadata().buckets()),
                         List.copyOf(files.keySet()))
+                .withTables(tables)
                 .save(directory, files.size(), null, 0);
         return keyCount;
     }
@@ -81,6 +93,13 @@ final class BackupExport implements BackupReader.Visitor {
     }
 
     @Override
+    public void onItem(Table table, Item item) throws IOException {
+        lines.add(
+                fileOf(BucketPart.ofTable(table.name())),
+                DynamoJson.bytes(DynamoJson.object().putPOJO("Item", item)));
+    }
+
+    @Override
     public void onDefect(String key, BackupReader.Defect defect) {
         omissions.add(
                 switch (defect) {
@@ -92,12 +111,17 @@ final class BackupExport implements BackupReader.Visitor {
     }
 
     private void add(BucketPart part, byte[] document) throws IOException {
+        lines.add(fileOf(part), ExportLine.fromDocument(document));
+        keyCount++;
+    }
+
+    private Path fileOf(BucketPart part) throws IOException {
         Path file = files.get(part);
         if (file == null) {
-            file = Files.write(part.file(directory, files.size()), new byte[0]);
-            files.put(part, file);
+            file = part.file(directory, files.size());
+            Files.createDirectories(file.resolveSibling(""));
+            files.put(part, Files.write(file, new byte[0]));
         }
-        lines.add(file, ExportLine.fromDocument(document));
-        keyCount++;
+        return file;
     }
 }

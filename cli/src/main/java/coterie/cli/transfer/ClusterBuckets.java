@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
+import coterie.cli.api.Regions;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.transfer.ExportIndex.BucketPart;
@@ -31,6 +32,7 @@ final class ClusterBuckets {
     private static final int MAX_REPORTED_BUCKETS = 2_000;
 
     private final ApiClient api;
+    private final Regions regions;
     private final SortedSet<BucketPart> parts =
             new TreeSet<>(
                     Comparator.comparing(BucketPart::bucket).thenComparing(BucketPart::strong));
@@ -44,7 +46,8 @@ final class ClusterBuckets {
             throws InterruptedException {
         this.api = clients.anyNode();
         SortedMap<String, String> members = api.memberAddresses();
-        for (ClusterDocument.Member member : api.status().members()) {
+        this.regions = new Regions(api.status());
+        for (ClusterDocument.Member member : regions.cluster().members()) {
             if (!member.reachable() && members.remove(member.id()) != null) {
                 unreachableMembers.add(member.id());
             }
@@ -53,6 +56,11 @@ final class ClusterBuckets {
             throw new ProblemException(
                     "not-exported: these members are unreachable: "
                             + String.join(", ", unreachableMembers)
+                            + (regions.unreachable().isEmpty()
+                                    ? ""
+                                    : " (all of "
+                                            + String.join(" and ", regions.unreachable())
+                                            + ")")
                             + "; start them, or use --allow-missing");
         }
         try {
@@ -62,6 +70,10 @@ final class ClusterBuckets {
                 throw e;
             }
         }
+    }
+
+    Regions regions() {
+        return regions;
     }
 
     SortedSet<String> unreachableMembers() {

@@ -1,27 +1,18 @@
 package coterie.cli.transfer;
 
 import coterie.cli.api.ApiClient;
-import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
-import coterie.cli.api.ResponseJson;
 import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
-import coterie.cli.options.KeyPages;
 import coterie.http.document.TokensDocument;
 import coterie.server.BackupFile;
 import coterie.server.BackupReader;
-import java.io.FileOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,8 +24,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "export-all",
         description = {
-            "Exports all buckets and their properties to a directory.",
-            "It includes strong keys, but no DynamoDB tables."
+            "Exports all buckets and DynamoDB tables to a directory.",
+            "It includes strong keys, bucket properties and table definitions."
                     + " After an interruption, run it again to resume."
                     + " Whatever is left out is counted and listed in DIR/omitted.txt."
         },
@@ -61,7 +52,8 @@ public final class ExportAllCommand implements Subcommand {
 
     @Option(
             names = "--allow-missing",
-            description = "continue without the members that are down or have no backup")
+            description =
+                    "continue without the members or regions that are unreachable or have no backup")
     private boolean allowsMissing;
 
     @Parameters(
@@ -142,130 +134,8 @@ public final class ExportAllCommand implements Subcommand {
         // This also requires the admin role, without which /v1/buckets would hide buckets.
         int tokenCount = api.get("/v1/tokens").as(TokensDocument.class).tokens().size();
         ClusterBuckets buckets = new ClusterBuckets(client.memberClients(api), allowsMissing);
-        reportHints(api);
-        if (previous == null) {
-            omissions.clear();
-        }
-        ExportIndex export =
-                previous == null
-                        ? buckets.newExportIndex()
-                        : previous.resumed(buckets.newExportIndex(), directory);
-        buckets.unreachableMembers()
-                .forEach(id -> omissions.add(Omissions.Kind.MISSING_MEMBER, id));
-        recordOmittedTables(api, omissions);
-        omissions.save();
-        export.save(directory, export.finishedPartCount(), export.after(), export.bytes());
-        for (int part = export.finishedPartCount(); part < export.parts().size(); part++) {
-            export(api, export, part, buckets.unreachableMembers().size(), omissions);
-            omissions.save();
-            export = export.save(directory, part + 1, null, 0);
-        }
+        ExportCommand.reportHints(api);
+        new ClusterExport(api, buckets, timeout.headers(), directory, omissions).write(previous);
         return tokenCount;
-    }
-
-    private static void recordOmittedTables(ApiClient api, Omissions omissions) {
-        try {
-            // Tables are stored in strong keys, so listing them would enable strong keys in a
-            // cluster that does not use them.
-            if (api.hasStrongKeys()) {
-                new DynamoClient(api)
-                        .tableNames()
-                        .forEach(name -> omissions.add(Omissions.Kind.TABLE, name));
-            }
-        } catch (ProblemException e) {
-            // An older node lacks the route. Until the upgrade is final, there are no tables.
-            if (!e.isMissingRoute() && !e.isUpgradePending()) {
-                omissions.add(Omissions.Kind.UNLISTED_TABLES, String.valueOf(e.getMessage()));
-            }
-        }
-    }
-
-    private static void reportHints(ApiClient api) {
-        long hints = api.pendingHintCount();
-        if (hints > 0) {
-            System.err.println(
-                    "coterie: warning: pending hints, whose writes are missing unless a primary has them: "
-                            + hints);
-        }
-    }
-
-    /**
-     * Returns R for the export: all primaries, since only one may have a write, minus the members
-     * that are down. Returns null if no replica remains.
-     */
-    private @Nullable String readQuorum(
-            ApiClient api, ExportIndex.BucketPart part, int downMemberCount) {
-        if (downMemberCount == 0 || part.strong()) {
-            return "all";
-        }
-        Map<String, String> headers = new HashMap<>(timeout.headers());
-        headers.put("Coterie-R", "all");
-        ApiClient.ApiResponse probe =
-                api.request("GET", part.space().path(part.bucket()) + "?limit=1", headers, null);
-        int replicas =
-                probe.status() == 503
-                        ? ResponseJson.parse(probe.body()).path("required").asInt()
-                        : 0;
-        if (replicas == 0) {
-            probe.requireSuccess();
-            return "all";
-        }
-        return replicas > downMemberCount ? Integer.toString(replicas - downMemberCount) : null;
-    }
-
-    private void export(
-            ApiClient api,
-            ExportIndex export,
-            int partIndex,
-            int downMemberCount,
-            Omissions omissions)
-            throws IOException {
-        ExportIndex.BucketPart part = export.parts().get(partIndex);
-        try (FileOutputStream out =
-                new FileOutputStream(export.file(directory, partIndex).toFile(), true)) {
-            FileChannel file = out.getChannel();
-            boolean resumes = file.size() >= export.bytes();
-            file.truncate(resumes ? export.bytes() : 0);
-            String readQuorum = readQuorum(api, part, downMemberCount);
-            if (readQuorum == null) {
-                omissions.add(Omissions.Kind.INCOMPLETE_BUCKET, part.bucket());
-                return;
-            }
-            Consumer<List<String>> onPage =
-                    keys ->
-                            unchecked(() -> {
-                                file.force(true);
-                                omissions.save();
-                                if (!keys.isEmpty()) {
-                                    export.save(directory, partIndex, keys.getLast(), file.size());
-                                }
-                                System.err.println(
-                                        export.title(partIndex) + ": " + file.size() + " bytes");
-                            });
-            ExportCommand.export(
-                    part.strong() ? api : api.withHeader("Coterie-Quorum", "strict"),
-                    part.space(),
-                    new KeyPages(part.bucket()),
-                    readQuorum,
-                    false,
-                    timeout.headers(),
-                    new ExportCommand.Output(
-                            bytes -> unchecked(() -> out.write(bytes)),
-                            resumes ? export.after() : null,
-                            onPage,
-                            key -> omissions.add(Omissions.Kind.DELETED_KEY, key)));
-        }
-    }
-
-    private interface IoAction {
-        void run() throws IOException;
-    }
-
-    private static void unchecked(IoAction action) {
-        try {
-            action.run();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }

@@ -4,6 +4,7 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
+import coterie.cli.api.Regions;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
@@ -54,7 +55,7 @@ public final class ExportCommand implements Subcommand {
     private static final int CONCURRENT_READS = 8;
 
     private static final List<String> BUCKET_OPTIONS =
-            List.of("--prefix", "--strong", "--r", "--timeout-ms");
+            List.of("--prefix", "--strong", "--r", "--timeout-ms", "--allow-missing");
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -76,6 +77,12 @@ public final class ExportCommand implements Subcommand {
                     "BUCKET is a DynamoDB table; print its items as DynamoDB JSON, which"
                             + " 'import --table' reads")
     private boolean isTable;
+
+    @Option(
+            names = "--allow-missing",
+            description =
+                    "succeed although a region is unreachable, whose recent writes are missing")
+    private boolean allowsMissing;
 
     @Override
     public Integer call() {
@@ -103,11 +110,7 @@ public final class ExportCommand implements Subcommand {
     private int exportBucket() {
         ApiClient api = client.client();
         KeySpacePath space = strong.keySpace();
-        // A local listing could miss the latest writes of other regions.
-        ApiClient reader =
-                space == KeySpacePath.ORDINARY && api.hasSeveralRegions()
-                        ? api.withHeader("Coterie-Quorum", "strict")
-                        : api;
+        ApiClient reader = space == KeySpacePath.ORDINARY ? readerOfOrdinaryKeys(api) : api;
         AtomicLong listed = new AtomicLong();
         AtomicLong deleted = new AtomicLong();
         try (StandardOutput console = new StandardOutput()) {
@@ -144,7 +147,36 @@ public final class ExportCommand implements Subcommand {
                             + pages.bucket()
                             + "' is a DynamoDB table; export it with --table");
         }
+        List<String> missingRegions = pages.warning().missingRegions();
+        if (space == KeySpacePath.ORDINARY && !missingRegions.isEmpty() && !allowsMissing) {
+            throw new ProblemException(
+                    "incomplete: the export lacks the recent writes of "
+                            + String.join(", ", missingRegions)
+                            + "; export the bucket there too. --allow-missing accepts this");
+        }
         return 0;
+    }
+
+    private ApiClient readerOfOrdinaryKeys(ApiClient api) {
+        Regions regions = new Regions(api.status());
+        if (!regions.areSeveral()) {
+            return api;
+        }
+        regions.unreachable().forEach(pages.warning()::addMissingRegion);
+        if (regions.unreachable().isEmpty()) {
+            // After a network partition, hints are still carrying writes between the regions.
+            reportHints(api);
+        }
+        return regions.readerOfAllKeys(api);
+    }
+
+    static void reportHints(ApiClient api) {
+        long hints = api.pendingHintCount();
+        if (hints > 0) {
+            System.err.println(
+                    "coterie: warning: pending hints, whose writes are missing unless a primary has them: "
+                            + hints);
+        }
     }
 
     /** A bucket's ordinary and strong keys are separate, and one export has only one kind. */

@@ -1,5 +1,6 @@
 package coterie.cli.transfer;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * The index of a cluster's export directory, including the progress of the export.
  *
  * @param properties the properties of the buckets that have their own
+ * @param tables the DynamoDB tables. Without any, versions before 0.5.0 can read the index
  * @param lengths the file lengths of the finished parts
  * @param after the last key written to the first unfinished part, or null
  * @param bytes the length of that part's file up to that key
@@ -30,16 +33,39 @@ import org.jspecify.annotations.Nullable;
 public record ExportIndex(
         String cluster,
         Map<String, JsonNode> properties,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, TableDefinition> tables,
         List<BucketPart> parts,
         List<Long> lengths,
         @Nullable String after,
         long bytes) {
 
-    private static final String FILE_NAME = "export.json";
+    /** The subdirectory for items, so that {@code *.jsonl} matches only files of keys. */
+    static final String TABLES = "tables";
+
+    static final String FILE_NAME = "export.json";
     private static final ObjectReader READER = new JsonMapper().readerFor(ExportIndex.class);
 
-    /** One file of the export: either the ordinary keys or the strong keys of one bucket. */
-    public record BucketPart(String bucket, boolean strong) {
+    /** Keeps the name of a file within the limit of common file systems. */
+    private static final int MAX_STEM_LENGTH = 255 - ".jsonl".length();
+
+    public ExportIndex {
+        tables = Objects.requireNonNullElse(tables, Map.of());
+    }
+
+    /** One file of the export: the ordinary or the strong keys of a bucket, or a table's items. */
+    public record BucketPart(
+            String bucket,
+            boolean strong,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean table) {
+
+        public BucketPart(String bucket, boolean strong) {
+            this(bucket, strong, false);
+        }
+
+        static BucketPart ofTable(String name) {
+            return new BucketPart(name, false, true);
+        }
+
         KeySpacePath space() {
             return strong ? KeySpacePath.STRONG : KeySpacePath.ORDINARY;
         }
@@ -49,8 +75,10 @@ public record ExportIndex(
          * not.
          */
         Path file(Path directory, int index) {
-            return directory.resolve(
-                    (index + 1) + "-" + KeyParameters.percentEncode(bucket) + ".jsonl");
+            String stem = (index + 1) + "-" + KeyParameters.percentEncode(bucket);
+            return (table ? directory.resolve(TABLES) : directory)
+                    .resolve(
+                            stem.substring(0, Math.min(stem.length(), MAX_STEM_LENGTH)) + ".jsonl");
         }
     }
 
@@ -64,11 +92,13 @@ public record ExportIndex(
         }
     }
 
-    /** Whether the directory has files that are named like exported buckets. */
+    /** Whether the directory has files that are named like exported buckets or tables. */
     static boolean hasBucketFiles(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
-            return files.anyMatch(
-                    file -> String.valueOf(file.getFileName()).matches("[1-9][0-9]*-.+\\.jsonl"));
+            return (Files.isDirectory(directory.resolve(TABLES))
+                            && hasBucketFiles(directory.resolve(TABLES)))
+                    || files.anyMatch(file ->
+                            String.valueOf(file.getFileName()).matches("[1-9][0-9]*-.+\\.jsonl"));
         }
     }
 
@@ -89,26 +119,68 @@ public record ExportIndex(
         return Stream.of(cluster, properties, parts, lengths).allMatch(Objects::nonNull)
                 && lengths.size() <= parts.size()
                 && lengths.stream().allMatch(Objects::nonNull)
-                && parts.stream().allMatch(part -> part != null && part.bucket() != null);
+                && parts.stream().allMatch(part -> part != null && part.bucket() != null)
+                && parts.stream()
+                        .allMatch(part -> !part.table() || tables.containsKey(part.bucket()))
+                && tables.values().stream()
+                        .allMatch(table ->
+                                table != null
+                                        && Stream.of(
+                                                        table.description(),
+                                                        table.tags(),
+                                                        table.options())
+                                                .allMatch(Objects::nonNull));
     }
 
     public static ExportIndex begin(
             String cluster, Map<String, JsonNode> properties, List<BucketPart> parts) {
-        return new ExportIndex(cluster, properties, parts, List.of(), null, 0);
+        return new ExportIndex(cluster, properties, Map.of(), parts, List.of(), null, 0);
+    }
+
+    /** Returns a new export with the tables, and a part for each that has none. */
+    ExportIndex withTables(Map<String, TableDefinition> definitions) {
+        List<BucketPart> allParts =
+                Stream.concat(
+                                parts.stream(),
+                                definitions.keySet().stream().map(BucketPart::ofTable))
+                        .distinct()
+                        .toList();
+        return new ExportIndex(cluster, properties, definitions, allParts, List.of(), null, 0);
+    }
+
+    /** Whether a finished part is a table. The file of one that was left out has no bytes. */
+    boolean hasTableAt(int part) {
+        return parts.get(part).table() && lengths.get(part) > 0;
     }
 
     /**
-     * Returns this export with the cluster's current buckets and properties. Progress is reset to
-     * the first part whose file is missing or has changed in length.
+     * Returns this export with the cluster's current buckets, properties and tables. Progress is
+     * reset to the first part whose file is missing or has changed in length, or whose table was
+     * replaced.
      */
     ExportIndex resumed(ExportIndex current, Path directory) throws IOException {
         List<BucketPart> allParts =
                 Stream.concat(parts.stream(), current.parts.stream()).distinct().toList();
-        int intact = countIntactParts(directory);
-        return intact == finishedPartCount()
-                ? new ExportIndex(cluster, current.properties, allParts, lengths, after, bytes)
-                : new ExportIndex(
-                        cluster, current.properties, allParts, lengths.subList(0, intact), null, 0);
+        Map<String, TableDefinition> allTables = new TreeMap<>(tables);
+        allTables.putAll(current.tables);
+        int unchanged =
+                (int) parts.stream().takeWhile(part -> !isReplacedIn(current, part)).count();
+        int intact = Math.min(unchanged, countIntactParts(directory));
+        boolean continuesPart = intact == finishedPartCount() && intact < unchanged;
+        return new ExportIndex(
+                cluster,
+                current.properties,
+                allTables,
+                allParts,
+                lengths.subList(0, intact),
+                continuesPart ? after : null,
+                continuesPart ? bytes : 0);
+    }
+
+    private boolean isReplacedIn(ExportIndex current, BucketPart part) {
+        TableDefinition before = tables.get(part.bucket());
+        TableDefinition now = current.tables.get(part.bucket());
+        return part.table() && before != null && now != null && !before.id().equals(now.id());
     }
 
     private int countIntactParts(Path directory) throws IOException {
@@ -130,8 +202,12 @@ public record ExportIndex(
         while (completeLengths.size() < completeParts) {
             completeLengths.add(Files.size(file(directory, completeLengths.size())));
         }
+        if (Files.isDirectory(directory.resolve(TABLES))) {
+            DurableFile.syncDirectory(directory.resolve(TABLES));
+        }
         ExportIndex next =
-                new ExportIndex(cluster, properties, parts, completeLengths, lastKey, length);
+                new ExportIndex(
+                        cluster, properties, tables, parts, completeLengths, lastKey, length);
         DurableFile.replace(
                 directory, FILE_NAME, ByteBuffer.wrap(new JsonMapper().writeValueAsBytes(next)));
         return next;
@@ -156,6 +232,7 @@ public record ExportIndex(
                 + parts.size()
                 + "] "
                 + (parts.get(part).strong() ? "strong " : "")
+                + (parts.get(part).table() ? "table " : "")
                 + parts.get(part).bucket();
     }
 }

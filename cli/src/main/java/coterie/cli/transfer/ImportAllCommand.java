@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
@@ -28,8 +29,8 @@ import picocli.CommandLine.Spec;
         name = "import-all",
         description = {
             "Imports a directory that 'export-all' wrote.",
-            "It sets bucket properties first. After an interruption, run it again to resume:"
-                    + " finished buckets are skipped, and no value is written twice."
+            "It sets bucket properties first, and creates missing tables. After an interruption,"
+                    + " run it again to resume: finished buckets and tables are skipped."
         },
         footer = "coterie import-all dump",
         mixinStandardHelpOptions = true)
@@ -52,13 +53,19 @@ public final class ImportAllCommand implements Subcommand {
     private Path directory = Path.of("");
 
     @Override
-    public Integer call() throws IOException {
+    public Integer call() throws IOException, InterruptedException {
         StandardStream.rejectDashAsDirectory(command.commandLine(), directory);
         ExportIndex export = finishedExport();
         ApiClient api = client.client();
         api.requireRole(
                 Grant.Role.WRITE,
                 export.parts().stream().map(ExportIndex.BucketPart::bucket).toList());
+        for (int part = 0; part < export.parts().size(); part++) {
+            if (export.hasTableAt(part)) {
+                new ExportedTable(api, export, export.parts().get(part).bucket())
+                        .requireImportable();
+            }
+        }
         setProperties(api, export);
         String name = "imported-into-" + KeyParameters.percentEncode(api.clusterId());
         DurableFile progress = new DurableFile(directory, name);
@@ -90,6 +97,9 @@ public final class ImportAllCommand implements Subcommand {
     }
 
     private ExportIndex finishedExport() throws IOException {
+        if (Files.isRegularFile(directory)) {
+            throw new NotDirectoryException(directory.toString());
+        }
         ExportIndex export = ExportIndex.load(directory);
         if (export != null && export.isFinished()) {
             return export;
@@ -102,7 +112,7 @@ public final class ImportAllCommand implements Subcommand {
         } else if (ExportIndex.hasBucketFiles(directory)) {
             reason = "its export.json is missing: restore that, or give each file to 'import'";
         } else {
-            reason = "it has no export.json. For a DynamoDB export, use 'import --table'";
+            reason = "it has no export.json";
         }
         throw new ProblemException(
                 "not-imported: " + directory + " does not contain a finished export; " + reason);
@@ -117,7 +127,8 @@ public final class ImportAllCommand implements Subcommand {
     }
 
     /** Returns whether no line was rejected. */
-    private boolean importPart(ApiClient api, ExportIndex export, int index) throws IOException {
+    private boolean importPart(ApiClient api, ExportIndex export, int index)
+            throws IOException, InterruptedException {
         ExportIndex.BucketPart part = export.parts().get(index);
         System.err.println(export.title(index));
         Path file = export.file(directory, index);
@@ -129,6 +140,13 @@ public final class ImportAllCommand implements Subcommand {
                             + Files.size(file)
                             + " bytes, but was exported with "
                             + export.lengths().get(index));
+        }
+        if (part.table()) {
+            try (InputStream in = Files.newInputStream(file)) {
+                return !export.hasTableAt(index)
+                        || new ExportedTable(api, export, part.bucket())
+                                .importFrom(in, skipsRejectedLines);
+            }
         }
         Map<String, String> headers = part.strong() ? quorums.timeoutHeaders() : quorums.headers();
         ImportedLine.Target target =

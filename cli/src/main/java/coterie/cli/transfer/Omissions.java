@@ -1,18 +1,23 @@
 package coterie.cli.transfer;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.SYNC;
 
 import coterie.config.FileProblem;
 import java.io.BufferedReader;
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The list of items that an export has left out. It is a text file in the export directory, to
@@ -25,9 +30,13 @@ final class Omissions {
         MISSING_MEMBER(
                 false,
                 "members that were not read, so writes with too few other replicas are missing"),
+        MISSING_REGION(false, "regions that were not read, so their recent writes are missing"),
         DELETED_KEY(false, "listed keys that had no value when they were read"),
-        TABLE(false, "DynamoDB tables, which need 'backup-all'"),
-        UNLISTED_TABLES(false, "failures to list DynamoDB tables, which need 'backup-all'"),
+        DELETED_TABLE(false, "DynamoDB tables that were deleted during the export"),
+        TABLE(true, "DynamoDB tables that are left out"),
+        INCOMPLETE_TABLE(true, "DynamoDB tables that lack items because replicas are missing"),
+        UNLISTED_TABLES(true, "failures to list the DynamoDB tables, which are left out"),
+        STRONG_BUCKET(true, "buckets whose strong keys are left out because they have no majority"),
         CORRUPT_COPY(false, "keys that were exported without a corrupt copy"),
         CORRUPT_KEY(true, "keys that are left out because all their copies are corrupt"),
         INCOMPLETE_BUCKET(true, "buckets that lack keys because all their replicas are missing"),
@@ -80,6 +89,23 @@ final class Omissions {
         if (!unsaved.isEmpty()) {
             Files.write(file, unsaved, CREATE, APPEND, SYNC);
             unsaved.clear();
+        }
+    }
+
+    /** Removes the saved entries about what a resumed run tries again. */
+    void remove(Kind kind) throws IOException {
+        if (Files.exists(file)) {
+            Path rest = file.resolveSibling("omitted.txt.tmp");
+            try (Stream<String> lines = Files.lines(file);
+                    FileOutputStream out = new FileOutputStream(rest.toFile())) {
+                for (Iterator<String> kept =
+                                lines.filter(line -> !line.startsWith(kind.prefix())).iterator();
+                        kept.hasNext(); ) {
+                    out.write((kept.next() + "\n").getBytes(UTF_8));
+                }
+                out.getFD().sync();
+            }
+            Files.move(rest, file, StandardCopyOption.ATOMIC_MOVE);
         }
     }
 

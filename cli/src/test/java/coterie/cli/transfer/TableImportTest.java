@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** DynamoDB tables in {@code import} and {@code export-all}, on a cluster with access tokens. */
+/** DynamoDB tables in {@code import}, on a cluster with access tokens. */
 @Tag("ci")
 class TableImportTest {
 
@@ -250,27 +250,5 @@ class TableImportTest {
         assertThat(received)
                 .hasSize(TableImport.MAX_ATTEMPTS)
                 .endsWith("{\"RequestItems\":" + unprocessed + "}");
-    }
-
-    @Test
-    void exportAllNamesTheTablesThatItLeavesOut() throws IOException {
-        TestTables.create(api, "omitted", 1);
-        Path backup = directory.resolve("n1.zip");
-        run("backup", backup).assertSuccess();
-
-        for (CliResult result :
-                List.of(
-                        run("export-all", directory.resolve("live")),
-                        run(
-                                "export-all",
-                                directory.resolve("offline"),
-                                "--from-backups",
-                                backup))) {
-            result.assertSuccess();
-            assertThat(result.err()).contains("warning: DynamoDB tables");
-        }
-        assertThat(Files.readAllLines(directory.resolve("live/omitted.txt")))
-                .contains("table omitted")
-                .hasSameElementsAs(Files.readAllLines(directory.resolve("offline/omitted.txt")));
     }
 }
