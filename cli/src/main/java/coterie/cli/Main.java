@@ -50,6 +50,7 @@ import coterie.cli.transfer.ExportCommand;
 import coterie.cli.transfer.ImportAllCommand;
 import coterie.cli.transfer.ImportCommand;
 import coterie.cli.transfer.RestoreCommand;
+import coterie.cli.transfer.WrongInput;
 import coterie.config.FileProblem;
 import coterie.config.InvalidSettingException;
 import coterie.config.SettingSources;
@@ -79,6 +80,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
+import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The entry point of {@code ./coterie}. */
@@ -222,9 +224,21 @@ public final class Main implements Runnable {
         // The put command reads its value from @FILE,
         // so picocli must not expand that as a file of arguments.
         commands.setExpandAtFiles(false);
+        commands.registerConverter(Path.class, Main::localPath);
         commands.setParameterExceptionHandler(Main::onUsageError);
         commands.setExecutionExceptionHandler(Main::onFailure);
         return commands;
+    }
+
+    private static Path localPath(String name) {
+        if (FileProblem.isUrl(name)) {
+            // The rest of a URL may contain a password.
+            throw new TypeConversionException(
+                    "it must be a local path, but starts with "
+                            + name.replaceFirst("(?s)(:/+).*", "$1")
+                            + ". Only the LOCATION of 'backup-all' and 'restore-all' can be in S3");
+        }
+        return Path.of(name);
     }
 
     /** Runs the command that the arguments name. */
@@ -238,6 +252,9 @@ public final class Main implements Runnable {
                         .toList();
         CommandLine commands = commands(matching.isEmpty() ? all : matching);
         int status = commands.execute(args);
+        if (status != 0) {
+            WrongInput.explain(commands);
+        }
         boolean isNode = args.length > 0 && NODE_COMMANDS.contains(args[0]);
         return status == 0 && !isNode ? checkOutput(commands) : status;
     }

@@ -8,6 +8,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 
 /**
  * Describes why a file or directory could not be used. The JDK's exception messages often give only
@@ -15,7 +16,17 @@ import java.nio.file.Path;
  */
 public final class FileProblem {
 
+    /** Tools that normalize paths turn {@code s3://} into {@code s3:/}. */
+    private static final Pattern URL = Pattern.compile("(?i)\\s*([a-z][a-z0-9+.-]+://|s3:/)");
+
     private FileProblem() {}
+
+    /**
+     * Whether the name is a URL, which the JDK would take for a path below a directory {@code s3:}.
+     */
+    public static boolean isUrl(String name) {
+        return URL.matcher(name).lookingAt();
+    }
 
     /** Adds the file's name to a failure that lacks it, as that of a write to a full disk does. */
     public static IOException naming(Path file, IOException failure) {

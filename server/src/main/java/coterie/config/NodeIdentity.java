@@ -3,11 +3,14 @@ package coterie.config;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,7 +73,7 @@ public record NodeIdentity(
         Path dataDirectory =
                 sources.tryRead(() -> required(sources, Setting.DATA)) == null
                         ? null
-                        : values.path(Setting.DATA);
+                        : values.file(Setting.DATA, NodeIdentity::requireNoBackup);
         SortedMap<NodeId, HostPort> initialMembers =
                 sources.tryRead(() -> parseInitialMembers(sources));
         HostPort addressInCluster =
@@ -234,5 +237,16 @@ public record NodeIdentity(
             }
         }
         return initialMembers;
+    }
+
+    /** A node would start empty beside the files, which could pass for a restore. */
+    private static Path requireNoBackup(Path directory) throws IOException {
+        if (!Files.exists(directory.resolve("coterie.folder"))
+                && Stream.of("backup.json", "export.json")
+                        .map(directory::resolve)
+                        .anyMatch(Files::exists)) {
+            throw new IOException("it contains a backup or an export, and is not a data directory");
+        }
+        return directory;
     }
 }

@@ -91,6 +91,10 @@ record SettingValues(SettingSources sources) {
      * is unusable, which is recorded as an error.
      */
     <T> @Nullable T file(Setting setting, FileReader<T> reader) {
+        if (sources.has(setting) && FileProblem.isUrl(text(setting))) {
+            reject(setting, "must be a local path, not a URL");
+            return null;
+        }
         try {
             return sources.has(setting) ? reader.read(Path.of(text(setting).strip())) : null;
         } catch (IOException e) {
