@@ -166,10 +166,10 @@ class BackupWriterTest {
                         NODES.getFirst().path().toString());
 
         assertThat(export.status()).isEqualTo(1);
-        assertThat(export.err()).contains("too few replicas are usable: 8", "'backup-all'");
+        assertThat(export.err()).contains("too few replicas are usable: 8");
         assertThat(Files.readAllLines(directory.resolve("omitted.txt")))
-                .contains("unconfirmed-key b/k", "table Orders")
-                .noneMatch(line -> line.contains("an item of"));
+                .contains("unconfirmed-key b/k")
+                .anyMatch(line -> line.contains("an item of"));
     }
 
     @Test

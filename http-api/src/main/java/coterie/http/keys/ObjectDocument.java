@@ -156,6 +156,13 @@ public final class ObjectDocument {
                 }
                 json.writeEndArray();
             }
+            if (!page.coverage().missingRegions().isEmpty()) {
+                json.writeArrayFieldStart("missingRegions");
+                for (String region : page.coverage().missingRegions()) {
+                    json.writeString(region);
+                }
+                json.writeEndArray();
+            }
             json.writeEndObject();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

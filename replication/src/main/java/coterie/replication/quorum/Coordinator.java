@@ -506,7 +506,9 @@ public final class Coordinator {
                             request,
                             new OrdinaryKeyListingSource(shard, quorum, isCheap),
                             list -> isCheap ? null : ListingPlan.of(request, bucket, quorum, list),
-                            shard.requestLimiter().releaseOnCompletion(listener))
+                            shard.requestLimiter()
+                                    .releaseOnCompletion(
+                                            new RegionCoverage(shard).ofListing(listener)))
                     .start();
         }
     }
@@ -526,7 +528,9 @@ public final class Coordinator {
                             shard,
                             request,
                             source,
-                            shard.requestLimiter().releaseOnCompletion(listener))
+                            shard.requestLimiter()
+                                    .releaseOnCompletion(
+                                            new RegionCoverage(shard).ofRange(listener)))
                     .start();
         }
     }
