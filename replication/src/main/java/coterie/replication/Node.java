@@ -133,7 +133,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         }
         this.shards = new Shards(shardList, partitioner);
         this.firstShard = shards.first();
-        this.repair = new NodeRepair(shards);
+        this.repair = new NodeRepair(shards, metadataLog);
         this.metadataLog = metadataLog;
         if (metadataLog != null) {
             firstShard.reporting().setCheckHandler(new BucketChecks(shards, metadataLog));

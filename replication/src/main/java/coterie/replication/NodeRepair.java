@@ -1,5 +1,7 @@
 package coterie.replication;
 
+import coterie.replication.api.LagReport;
+import coterie.replication.membership.MetadataLog;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
@@ -11,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The node-wide part of repair: anti-entropy rounds, hint ages, and the shards' combined status.
@@ -19,10 +22,12 @@ public final class NodeRepair {
 
     private final Shards shards;
     private final AntiEntropyTimer timer;
+    private final LagReporter lagReporter;
     private final HintAges hintAges = new HintAges();
 
-    NodeRepair(Shards shards) {
+    NodeRepair(Shards shards, @Nullable MetadataLog metadataLog) {
         this.shards = shards;
+        this.lagReporter = new LagReporter(shards, metadataLog);
         this.timer =
                 new AntiEntropyTimer(
                         shards.first().context(),
@@ -40,6 +45,11 @@ public final class NodeRepair {
      */
     public void startRound(IntConsumer listener) {
         shards.first().post(() -> listener.accept(timer.startRound()));
+    }
+
+    /** Reports the writes that replicas may lack. The listener is called on a shard's mailbox. */
+    public void reportLag(Consumer<LagReport> listener) {
+        shards.first().post(() -> lagReporter.report(listener));
     }
 
     /** The progress of the latest round of anti-entropy repair. */

@@ -1,5 +1,6 @@
 package coterie.replication;
 
+import coterie.replication.api.Lag;
 import coterie.replication.feed.FeedIndexer;
 import coterie.replication.feed.FeedReplica;
 import coterie.replication.membership.metadata.ClusterMetadata;
@@ -8,6 +9,7 @@ import coterie.replication.quorum.replica.LostWritesTracker;
 import coterie.replication.quorum.replica.PrunedContextEntries;
 import coterie.replication.quorum.replica.Replica;
 import coterie.replication.repair.AntiEntropy;
+import coterie.replication.repair.OrdinaryLag;
 import coterie.replication.repair.RepairContext;
 import coterie.replication.repair.RepairResponder;
 import coterie.replication.repair.Scrub;
@@ -34,6 +36,7 @@ import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * One shard of a node. It creates the components that serve the shard's partitions, and dispatches
@@ -52,6 +55,7 @@ public final class Shard {
     private final EpochFilter epochFilter;
     private final HintDelivery hintDelivery;
     private final AntiEntropy antiEntropy;
+    private final OrdinaryLag ordinaryLag;
     private final TombstoneCollector tombstoneCollector;
     private final RepairResponder repairResponder;
     private final Scrub scrub;
@@ -86,6 +90,7 @@ public final class Shard {
         RepairContext repair =
                 new RepairContext(context, lostWritesTracker, new TreeRebuilder(context));
         this.antiEntropy = new AntiEntropy(repair, droppedHintRepair, partitions);
+        this.ordinaryLag = new OrdinaryLag(context, antiEntropy);
         this.tombstoneCollector =
                 new TombstoneCollector(context, antiEntropy, prunedEntries, partitions);
         this.repairResponder = new RepairResponder(repair, antiEntropy, tombstoneCollector);
@@ -103,6 +108,7 @@ public final class Shard {
         strongShard.start();
         hintDelivery.start();
         antiEntropy.start();
+        ordinaryLag.requireComparison();
         tombstoneCollector.start();
         scrub.start();
         transfers.start();
@@ -123,6 +129,7 @@ public final class Shard {
             strongShard.onRingChanged();
             context.engine().setRegionCount(context.rings().readRing().regions().size());
             antiEntropy.onRingChanged();
+            ordinaryLag.requireComparison();
             tombstoneCollector.onRingChanged();
             transfers.onRingChanged();
             context.activeOperations().onRingChanged();
@@ -145,8 +152,10 @@ public final class Shard {
             case WriteRequest.Replicate replicate -> replica.storeReplicatedWrite(from, replicate);
             case WriteRequest.ReplicatePatch patch -> replica.storeReplicatedWrite(from, patch);
             case WriteRequest.ReplicateDelta delta -> replica.storeReplicatedWrite(from, delta);
-            case WriteRequest.DeliverHint hintRequest ->
-                    replica.storeHandedOffRecord(from, hintRequest);
+            case WriteRequest.DeliverHint hintRequest -> {
+                ordinaryLag.onHintReceived(from, hintRequest);
+                replica.storeHandedOffRecord(from, hintRequest);
+            }
             case WriteRequest.ForwardWrite write -> coordinator.onForwardedWrite(from, write);
             case PeerRequest.ListKeys list -> replica.serveKeyListing(from, list);
             case ReadRange range when range.fetch().isStrong() -> strongShard.serve(from, range);
@@ -175,7 +184,13 @@ public final class Shard {
     void onMemberReachable(NodeId member) {
         hintDelivery.onPeerReachable(member);
         antiEntropy.onPeerReachable();
-        strongShard.onMemberReachable();
+        ordinaryLag.onMemberReachable(member);
+        strongShard.onMemberReachable(member);
+    }
+
+    void reportLag(Consumer<Lag> lags) {
+        ordinaryLag.report(lags);
+        strongShard.reportLag(lags);
     }
 
     void startRepairRound(int round) {

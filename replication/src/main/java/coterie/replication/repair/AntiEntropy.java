@@ -231,6 +231,18 @@ public final class AntiEntropy {
         return allVerified;
     }
 
+    Set<PartitionPeer> pairs() {
+        return pairStates.keySet();
+    }
+
+    /** Starts a session for each of the pairs that has none, if its peer is responsive. */
+    void compareNow(List<PartitionPeer> pairs) {
+        pairs.stream()
+                .filter(pair -> !runningPairs.contains(pair) && shard.isResponsive(pair.peer()))
+                .forEach(urgentPairs::add);
+        startSessions();
+    }
+
     /** Starts a round, replacing any round in progress. */
     public void startRound(int round) {
         unfinishedPairs = new TreeSet<>(pairStates.keySet());

@@ -67,6 +67,9 @@ public abstract class Operation<T> {
      */
     protected void onRingChanged() {}
 
+    /** Called once, however the operation ends, and before its result is reported. */
+    protected void onEnded() {}
+
     protected final ShardContext shard() {
         return shard;
     }
@@ -252,6 +255,7 @@ public abstract class Operation<T> {
                 timers.get(i).cancel();
             }
             timers.clear();
+            onEnded();
         }
     }
 }

@@ -16,6 +16,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -58,7 +59,9 @@ final class AcceptorPoll extends Operation<Void>
     private final Epoch epoch;
     private final Listener listener;
     private final Map<NodeId, ReplicaState> replicaStates = new TreeMap<>();
+    private final long startedAtNanos;
     private int pendingReplies;
+    private boolean isVote;
 
     AcceptorPoll(
             ShardContext shard,
@@ -72,6 +75,7 @@ final class AcceptorPoll extends Operation<Void>
         this.key = key;
         this.epoch = shard.epoch();
         this.listener = listener;
+        this.startedAtNanos = shard.environment().nanos();
     }
 
     /** Queries all replicas of a key, and passes on the replies that arrive before the timeout. */
@@ -121,6 +125,7 @@ final class AcceptorPoll extends Operation<Void>
         for (NodeId replica : replicas) {
             AcceptorRequest query = requests.apply(replica);
             if (query instanceof AcceptorRequest.Accept accept) {
+                isVote = true;
                 reserveMemory(accept.state().valueBytes());
             }
             replicaStates.put(replica, ReplicaState.PENDING);
@@ -238,6 +243,21 @@ final class AcceptorPoll extends Operation<Void>
     /** Ends the poll without notifying the listener. */
     void stop() {
         endWithoutResult();
+    }
+
+    @Override
+    protected void onEnded() {
+        if (isVote
+                && Collections.frequency(replicaStates.values(), ReplicaState.OK)
+                        < replicaStates.size()
+                && StrongPlacement.acceptorSet(shard(), key)
+                        .isQuorum(replica -> replicaStates.get(replica) == ReplicaState.OK)) {
+            replicaStates.forEach((replica, state) -> {
+                if (state != ReplicaState.OK) {
+                    localReplica.maintenance().onVoteMissed(key, replica, startedAtNanos);
+                }
+            });
+        }
     }
 
     /** Replies from different epochs must not be combined into a quorum. */

@@ -1,6 +1,7 @@
 package coterie.replication.strong;
 
 import coterie.ring.Key;
+import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 
 /** Receives notice of registers and partitions that need background maintenance. */
@@ -8,6 +9,11 @@ interface MaintenanceListener {
 
     /** The key's register has changed, so the next sweep has to examine it. */
     void onRegisterChanged(PartitionId partition, Key key);
+
+    /**
+     * Called when a proposal of this shard was chosen, and the replica has not confirmed a vote.
+     */
+    void onVoteMissed(Key key, NodeId replica, long sentAtNanos);
 
     /**
      * Called when the local register is corrupt, or holds a copied state for which this replica has

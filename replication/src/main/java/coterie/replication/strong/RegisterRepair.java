@@ -51,6 +51,15 @@ final class RegisterRepair {
     private final TransactionCleanup cleanup;
     private final Set<Key> inProgress = new HashSet<>();
 
+    /** Which replicas have voted for the newest state after a repair. */
+    enum Outcome {
+        /** All. */
+        COMPLETE,
+        /** All that responded. */
+        PARTIAL,
+        FAILED
+    }
+
     RegisterRepair(
             ShardContext shard,
             StrongReplica replica,
@@ -72,12 +81,8 @@ final class RegisterRepair {
         }
     }
 
-    /**
-     * Repairs the key now.
-     *
-     * @param onDone receives whether all responding replicas have voted for the newest state
-     */
-    void repair(Key key, Consumer<Boolean> onDone) {
+    /** Repairs the key now. */
+    void repair(Key key, Consumer<Outcome> onDone) {
         readReplicas(
                 key,
                 AcceptorRequest.Read.WITHOUT_VALUE,
@@ -95,7 +100,7 @@ final class RegisterRepair {
             Ballot newest,
             List<AcceptorReply.CurrentState> replies,
             int rounds,
-            Consumer<Boolean> onDone) {
+            Consumer<Outcome> onDone) {
         boolean isConsistent =
                 !replies.isEmpty()
                         && replies.stream()
@@ -107,8 +112,13 @@ final class RegisterRepair {
         if (isConsistent && rounds > 0) {
             shard.recordEvent(Event.STRONG_KEY_REPAIRED);
         }
-        if (isConsistent || !hasCompleteMajority || rounds == MAX_ROUNDS) {
-            onDone.accept(isConsistent);
+        if (isConsistent) {
+            int replicaCount = StrongPlacement.acceptorSet(shard, key).members().size();
+            onDone.accept(replies.size() == replicaCount ? Outcome.COMPLETE : Outcome.PARTIAL);
+            return;
+        }
+        if (!hasCompleteMajority || rounds == MAX_ROUNDS) {
+            onDone.accept(Outcome.FAILED);
             return;
         }
         Runnable recheck =
@@ -131,7 +141,7 @@ final class RegisterRepair {
      * has accepted the data loss. Runs a normal repair instead if a replica does not respond or a
      * majority is intact.
      */
-    void salvage(Key key, Consumer<Boolean> onDone) {
+    void salvage(Key key, Consumer<Outcome> onDone) {
         StoredAcceptors acceptors = StoredAcceptors.forCurrentEpoch(shard);
         AcceptorSet acceptorSet = StrongPlacement.acceptorSet(shard, key);
         readReplicas(
@@ -159,7 +169,13 @@ final class RegisterRepair {
                                             newest.state().valueBytes(),
                                             false,
                                             rows -> acceptors.update(rows, key, step).isPresent()),
-                                    RegisterUpdateListener.of(onDone, () -> onDone.accept(false)));
+                                    RegisterUpdateListener.of(
+                                            isStored ->
+                                                    onDone.accept(
+                                                            isStored
+                                                                    ? Outcome.PARTIAL
+                                                                    : Outcome.FAILED),
+                                            () -> onDone.accept(Outcome.FAILED)));
                 });
     }
 

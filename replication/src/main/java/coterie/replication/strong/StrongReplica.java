@@ -65,6 +65,10 @@ final class StrongReplica {
         this.maintenance = maintenance;
     }
 
+    MaintenanceListener maintenance() {
+        return maintenance;
+    }
+
     /**
      * Replies with {@link RegisterReply.AcceptorResponse} or a rejection. A promise or vote in the
      * reply survives a crash.

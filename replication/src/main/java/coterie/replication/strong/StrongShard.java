@@ -1,6 +1,7 @@
 package coterie.replication.strong;
 
 import coterie.replication.api.Failure;
+import coterie.replication.api.Lag;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.RangeOutcome;
@@ -50,6 +51,7 @@ public final class StrongShard {
     private final RegisterPageServer pageServer;
     private final RegisterRepair repair;
     private final SweepScheduler sweeps;
+    private final MissedVotes missedVotes;
     private final ExpiryLoop expiry;
 
     public StrongShard(ShardContext shard, List<PartitionId> partitionIds) {
@@ -71,6 +73,7 @@ public final class StrongShard {
         this.pageServer = new RegisterPageServer(shard, partitions, maintenance);
         this.repair = new RegisterRepair(shard, replica, proposers, transactions.cleanup());
         this.sweeps = new SweepScheduler(shard, partitionIds, partitions, repair);
+        this.missedVotes = new MissedVotes(shard, repair, sweeps.staleReplicas());
         this.expiry =
                 new ExpiryLoop(
                         shard, true, new RegisterExpiry(shard, repair, this::executeOnRegister));
@@ -249,7 +252,10 @@ public final class StrongShard {
                     coordinator.onForwardedRequest(from, propose, onReply);
             case RegisterRequest.ListRegisters list -> listing.serve(list, onReply);
             case RegisterRequest.Fetch fetch -> pageServer.fetch(fetch, onReply);
-            case RegisterRequest.Compare compare -> pageServer.compare(compare, onReply);
+            case RegisterRequest.Compare compare -> {
+                sweeps.staleReplicas().onCompareRequest(from, compare);
+                pageServer.compare(compare, onReply);
+            }
         }
     }
 
@@ -283,9 +289,17 @@ public final class StrongShard {
     }
 
     /** Schedules a sweep, because the member may have missed votes. */
-    public void onMemberReachable() {
+    public void onMemberReachable(NodeId member) {
+        sweeps.onMemberReachable(member);
+    }
 
-        sweeps.scheduleRound();
+    /** Reports the replicas that may lack strong writes. */
+    public void reportLag(Consumer<Lag> lags) {
+        missedVotes.report(lags);
+        sweeps.staleReplicas().report(lags);
+        if (partitions.pendingCount() > 0) {
+            lags.accept(Lag.ofNanos(shard.self(), Lag.Kind.STRONG, 0));
+        }
     }
 
     /** Schedules a sweep of a register that has failed its checksum. */
@@ -316,8 +330,7 @@ public final class StrongShard {
     }
 
     private void onPartitionReady(PartitionId partition) {
-        sweeps.markDirty(partition);
-        sweeps.scheduleRound();
+        sweeps.onPartitionReady(partition);
     }
 
     private final class ShardMaintenance implements MaintenanceListener {
@@ -325,6 +338,11 @@ public final class StrongShard {
         @Override
         public void onRegisterChanged(PartitionId partition, Key key) {
             sweeps.markDirty(partition, key);
+        }
+
+        @Override
+        public void onVoteMissed(Key key, NodeId replica, long sentAtNanos) {
+            missedVotes.add(key, replica, sentAtNanos);
         }
 
         @Override

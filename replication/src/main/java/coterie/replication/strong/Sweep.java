@@ -53,6 +53,7 @@ final class Sweep {
     private final PartitionState state;
     private final boolean isLossAccepted;
     private final Consumer<Key> onUnfinishedKey;
+    private final Consumer<NodeId> onUnconfirmedPeer;
     private LongConsumer scheduleNextPage = _ -> {};
 
     private long nextSweepMillis = Long.MAX_VALUE;
@@ -75,6 +76,7 @@ final class Sweep {
      * @param isLossAccepted whether an operator has accepted the loss of registers that cannot be
      *     repaired
      * @param onUnfinishedKey receives the keys that the next sweep has to examine again
+     * @param onUnconfirmedPeer receives the peers that may still lack an examined register
      */
     Sweep(
             ShardContext shard,
@@ -82,7 +84,9 @@ final class Sweep {
             PartitionId partition,
             PartitionState state,
             boolean isLossAccepted,
-            Consumer<Key> onUnfinishedKey) {
+            Consumer<Key> onUnfinishedKey,
+            Consumer<NodeId> onUnconfirmedPeer) {
+        this.onUnconfirmedPeer = onUnconfirmedPeer;
         this.onUnfinishedKey = onUnfinishedKey;
         this.shard = shard;
         this.repair = repair;
@@ -150,7 +154,7 @@ final class Sweep {
                 obsoleteKeys.add(entry.key());
             } else if (stored == null) {
                 shard.recordEvent(Event.SCRUB_FOUND_CORRUPTION);
-                repair(entry.key(), isLossAccepted);
+                repair(entry.key(), isLossAccepted, null);
             } else {
                 examine(entry.key(), stored, obsoleteKeys, ballots);
             }
@@ -192,7 +196,7 @@ final class Sweep {
                 obsoleteKeys.add(key);
             }
         } else if (isTombstone && !register.voted()) {
-            repair(key, false);
+            repair(key, false, null);
         } else {
             // The peers receive this ballot comparison before they purge the tombstone, because a
             // purge needs an extra round trip. They therefore do not report the key as missing.
@@ -209,12 +213,15 @@ final class Sweep {
         }
     }
 
-    private void repair(Key key, boolean shouldSalvage) {
+    private void repair(Key key, boolean shouldSalvage, @Nullable NodeId stalePeer) {
         pendingTasks++;
         long _ = shard.budget().spendOnWrite(0);
-        Consumer<Boolean> onRepairResult =
-                isRepaired -> {
-                    if (!isRepaired) {
+        Consumer<RegisterRepair.Outcome> onRepairResult =
+                outcome -> {
+                    if (stalePeer != null && outcome != RegisterRepair.Outcome.COMPLETE) {
+                        onUnconfirmedPeer.accept(stalePeer);
+                    }
+                    if (outcome == RegisterRepair.Outcome.FAILED) {
                         unrepairedKeyCount++;
                         onUnfinishedKey.accept(key);
                     }
@@ -237,19 +244,21 @@ final class Sweep {
                                 id ->
                                         new RegisterRequest.Compare(
                                                 id, shard.epoch(), partition, ballots),
-                                reply -> onCompareReply(ballots.keySet(), reply),
-                                _ -> onCompareReply(ballots.keySet(), null));
+                                reply -> onCompareReply(peer, ballots.keySet(), reply),
+                                _ -> onCompareReply(peer, ballots.keySet(), null));
             }
         }
     }
 
-    private void onCompareReply(Set<Key> sentKeys, RegisterReply.@Nullable StaleKeys reply) {
+    private void onCompareReply(
+            NodeId peer, Set<Key> sentKeys, RegisterReply.@Nullable StaleKeys reply) {
         if (reply != null) {
             reply.keys().stream()
                     .filter(sentKeys::contains)
-                    .forEach(onUnfinishedKey.andThen(key -> repair(key, false)));
+                    .forEach(onUnfinishedKey.andThen(key -> repair(key, false, peer)));
         } else {
             sentKeys.forEach(onUnfinishedKey);
+            onUnconfirmedPeer.accept(peer);
         }
         onTaskDone();
     }

@@ -6,7 +6,9 @@ import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.PartitionState;
 import coterie.replication.strong.register.PartitionState.ReplicaRole;
 import coterie.ring.Key;
+import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,9 +19,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules sweeps, which are repair passes over strong keys, one partition at a time. An entire
- * partition is swept after a start or a ring change, and daily to detect corruption. Each
- * anti-entropy round sweeps the registers that have changed.
+ * Schedules sweeps, which are repair passes over strong keys. An entire partition is swept after a
+ * start or a ring change, and daily to detect corruption. Each anti-entropy round sweeps the
+ * registers that have changed, and so does a request of {@link StaleReplicas}.
  */
 final class SweepScheduler {
 
@@ -44,11 +46,16 @@ final class SweepScheduler {
     /** Leaves room for unfinished keys, and for the changes during an early sweep. */
     private static final int SWEEPS_PER_CAPACITY = 4;
 
+    /** Sweeps run one at a time, unless they mostly wait for round trips to another region. */
+    private static final int QUEUES_WITH_REGIONS = 4;
+
     private final ShardContext shard;
     private final StrongPartitions partitions;
     private final RegisterRepair repair;
     private final Map<PartitionId, SweepScope> dirtyScopes = new LinkedHashMap<>();
-    private final JobQueue<PartitionId, Sweep.@Nullable Result> jobs;
+    private final List<JobQueue<PartitionId, Sweep.@Nullable Result>> queues = new ArrayList<>();
+    private final StaleReplicas staleReplicas;
+    private final Set<PartitionId> readySinceStart = new TreeSet<>();
     private final Set<PartitionId> toSalvage = new TreeSet<>();
     private final Map<PartitionId, Integer> unrepairedCounts = new TreeMap<>();
     private final Map<PartitionId, Integer> failureCounts = new TreeMap<>();
@@ -69,10 +76,54 @@ final class SweepScheduler {
         this.partitionIds = partitionIds;
         this.partitions = partitions;
         this.repair = repair;
-        this.jobs = new JobQueue<>(shard.environment(), 1, this::sweep, this::onSweepFinished);
+        this.staleReplicas = new StaleReplicas(shard, this::sweepForStaleReplica);
+        for (int i = 0; i < QUEUES_WITH_REGIONS; i++) {
+            queues.add(new JobQueue<>(shard.environment(), 1, this::sweep, this::onSweepFinished));
+        }
     }
 
-    void markDirty(PartitionId partition) {
+    StaleReplicas staleReplicas() {
+        return staleReplicas;
+    }
+
+    private void enqueue(PartitionId partition) {
+        boolean hasRegions = shard.rings().topology().hasSeveralRegions();
+        queues.get(hasRegions ? Math.floorMod(partitionIds.indexOf(partition), queues.size()) : 0)
+                .add(partition);
+    }
+
+    private long runningJobs(PartitionId partition) {
+        return queues.stream().filter(queue -> queue.running().contains(partition)).count();
+    }
+
+    /** Salvage gets only one sweep, which must leave all replicas the time to reach the epoch. */
+    private void sweepForStaleReplica(PartitionId partition) {
+        if (runningJobs(partition) == 0 && !toSalvage.contains(partition)) {
+            enqueue(partition);
+        }
+    }
+
+    /** A restart loses the record of missed votes, and so does a proposer that leaves. */
+    void onPartitionReady(PartitionId partition) {
+        markDirty(partition);
+        if (readySinceStart.add(partition) || StrongPlacement.isRingSettled(shard)) {
+            staleReplicas.addAllPeers(partition);
+        }
+        scheduleRound();
+    }
+
+    /** The member may have missed votes, even for its own proposals if it has crashed. */
+    void onMemberReachable(NodeId member) {
+        for (PartitionId partition : partitionIds) {
+            if (dirtyScopes.containsKey(partition) || runningJobs(partition) > 0) {
+                staleReplicas.add(partition, member);
+            }
+        }
+        staleReplicas.resetBackoff();
+        scheduleRound();
+    }
+
+    private void markDirty(PartitionId partition) {
         scope(partition).includeEntirePartition();
     }
 
@@ -103,7 +154,7 @@ final class SweepScheduler {
                 .filter(entry -> entry.getValue().keyCount() > 0 && entry.getValue().isExact())
                 .map(Map.Entry::getKey)
                 .toList()
-                .forEach(jobs::add);
+                .forEach(this::enqueue);
     }
 
     private SweepScope scope(PartitionId partition) {
@@ -118,6 +169,7 @@ final class SweepScheduler {
         // suggest permanent data loss.
         unrepairedCounts.clear();
         failureCounts.clear();
+        staleReplicas.resetBackoff();
         unrepairedKeyCount = 0;
         toSalvage.clear();
         if (StrongPlacement.isLossAccepted(shard)) {
@@ -162,13 +214,15 @@ final class SweepScheduler {
                 markDirty(partition);
             }
         });
-        List.copyOf(dirtyScopes.keySet()).forEach(jobs::add);
+        List.copyOf(dirtyScopes.keySet()).forEach(this::enqueue);
     }
 
     /** Reports null if the partition cannot be swept now. */
     private void sweep(PartitionId partition, Consumer<Sweep.@Nullable Result> listener) {
         PartitionState state = partitions.state(partition);
+        // A change of regions can leave a job waiting in another queue.
         if (state != null
+                && runningJobs(partition) == 1
                 && (state.isComplete() || state.role() == ReplicaRole.NONE)
                 && StrongPlacement.isRingSettled(shard)) {
             long[] hashes = scope(partition).hashes();
@@ -184,7 +238,9 @@ final class SweepScheduler {
                             partition,
                             state,
                             isLossAccepted,
-                            key -> track(partition, key));
+                            key -> track(partition, key),
+                            peer -> staleReplicas.add(partition, peer));
+            staleReplicas.onSweepStarted(partition);
             if (hashes == null || isLossAccepted) {
                 nextSweepMillis.remove(partition);
                 sweep.start(listener);
@@ -201,7 +257,9 @@ final class SweepScheduler {
             return;
         }
         nextSweepMillis.merge(partition, result.nextSweepMillis(), Math::min);
-        if (!result.isComplete()) {
+        if (result.isComplete()) {
+            staleReplicas.onSweepCompleted(partition);
+        } else {
             markDirty(partition);
         }
         if (result.unrepairedKeyCount() == 0) {
@@ -217,7 +275,10 @@ final class SweepScheduler {
     private void retryLater(PartitionId partition) {
         int failureCount = failureCounts.merge(partition, 1, Integer::sum);
         if (failureCount <= MAX_RETRIES) {
-            jobs.addAfter(RETRY_BACKOFF.maxDelayNanos(failureCount - 1), partition);
+            shard.environment()
+                    .schedule(
+                            RETRY_BACKOFF.maxDelayNanos(failureCount - 1),
+                            () -> enqueue(partition));
         }
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.shard.Event;
 import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.transport.message.RegisterRequest;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
 import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
 import coterie.ring.RingChange;
@@ -71,8 +72,10 @@ class RestoredDirectoryTest {
 
     @Test
     void restoredSnapshotLosesAcknowledgedWriteWithoutPositionReports() {
+        // A sweep would repair the key before n2 crashes.
         cluster.setMessageFilter((_, message) ->
                 !(message instanceof PositionReport
+                        || message instanceof RegisterRequest.Compare
                         || (message instanceof WitnessRequest request && request.runId() != 0)));
 
         writeThenRollBackN1("n2");

@@ -98,7 +98,8 @@ class StrongRepairTest {
         assertThat(storedValues("n3")).containsOnlyOnce("new");
         assertThat(
                         cluster.sentBy("n1", RegisterRequest.Compare.class).stream()
-                                .skip(earlierRequests))
+                                .skip(earlierRequests)
+                                .filter(compare -> !compare.ballots().isEmpty()))
                 .isNotEmpty()
                 .allSatisfy(compare -> assertThat(compare.ballots()).containsOnlyKeys(key("k7")));
     }

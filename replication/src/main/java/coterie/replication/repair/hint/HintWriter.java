@@ -46,6 +46,9 @@ public final class HintWriter {
                                     recordPendingRepair(primary, key);
                                 }
                             });
+        } else if (shard.placement().isInOtherRegion(primary)) {
+            // No quorum covers the other region, so nothing else would show that it lags.
+            recordPendingRepair(primary, key);
         }
     }
 

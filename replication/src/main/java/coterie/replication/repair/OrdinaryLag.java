@@ -1,0 +1,130 @@
+package coterie.replication.repair;
+
+import coterie.replication.api.Lag;
+import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.WriteRequest;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.storage.HintBacklog;
+import coterie.storage.PendingRepair;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/**
+ * Knows which replicas may lack a shard's ordinary writes.
+ *
+ * <p>Hints and pending repairs record most of them. But a coordinator responds before the other
+ * regions do, and may stop before it stores their hints, or lose those with its disk. So when a
+ * member of this region returns or is removed, the other regions lag until they have been compared.
+ */
+public final class OrdinaryLag {
+
+    private static final long POLL_NANOS = 1_000_000_000L;
+
+    private final ShardContext shard;
+    private final AntiEntropy antiEntropy;
+    private final Map<PartitionPeer, Long> uncomparedSinceNanos = new TreeMap<>();
+    private final Map<PendingRepair, Long> pendingSinceNanos = new TreeMap<>();
+
+    /** Only a comparison that begins later counts. */
+    private final Map<PartitionId, Long> requiredAtNanos = new TreeMap<>();
+
+    private boolean isPolling;
+
+    public OrdinaryLag(ShardContext shard, AntiEntropy antiEntropy) {
+        this.shard = shard;
+        this.antiEntropy = antiEntropy;
+    }
+
+    public void onMemberReachable(NodeId member) {
+        if (!shard.placement().isInOtherRegion(member)) {
+            requireComparison();
+        }
+    }
+
+    /** Called at a start and after a ring change. */
+    public void requireComparison() {
+
+        uncomparedSinceNanos.keySet().retainAll(antiEntropy.pairs());
+        antiEntropy.pairs().forEach(pair -> requireComparison(pair, 0));
+    }
+
+    private void requireComparison(PartitionPeer pair, long delayNanos) {
+        if (shard.placement().isInOtherRegion(pair.peer()) && antiEntropy.pairs().contains(pair)) {
+            long nowNanos = shard.environment().nanos();
+            uncomparedSinceNanos.putIfAbsent(pair, nowNanos);
+            requiredAtNanos.merge(
+                    pair.partition(),
+                    nowNanos + delayNanos,
+                    (old, added) -> added - old > 0 ? added : old);
+            schedulePoll();
+        }
+    }
+
+    /** No comparison has covered a write that only fallbacks held. The delay lets it be stored. */
+    public void onHintReceived(NodeId from, WriteRequest.DeliverHint hint) {
+        PartitionId partition = shard.rings().partitionOf(hint.key());
+        if (shard.rings().topology().hasSeveralRegions()
+                && !shard.placement().isReplica(partition, from, hint.record().replicaCount())) {
+            for (NodeId peer : shard.placement().readReplicas(partition).nodes()) {
+                requireComparison(new PartitionPeer(partition, peer), POLL_NANOS);
+            }
+        }
+    }
+
+    private void schedulePoll() {
+        if (!isPolling && !uncomparedSinceNanos.isEmpty()) {
+            isPolling = true;
+            shard.environment().schedule(POLL_NANOS, this::poll);
+        }
+    }
+
+    private void poll() {
+        isPolling = false;
+        removeComparedPairs();
+        // Hints go first, because a comparison would send the same records at a higher cost.
+        Set<NodeId> hintTargets = new TreeSet<>();
+        shard.engine().hintBacklogs().forEach(hints -> hintTargets.add(hints.target()));
+        antiEntropy.compareNow(
+                uncomparedSinceNanos.keySet().stream()
+                        .filter(pair -> !hintTargets.contains(pair.peer()))
+                        .toList());
+        schedulePoll();
+    }
+
+    private void removeComparedPairs() {
+        uncomparedSinceNanos
+                .keySet()
+                .removeIf(pair -> {
+                    RepairSession.Result session = antiEntropy.lastVerifiedSession(pair);
+                    long requiredAt = Objects.requireNonNull(requiredAtNanos.get(pair.partition()));
+                    return session != null && session.startedAtNanos() - requiredAt > 0;
+                });
+    }
+
+    public void report(Consumer<Lag> lags) {
+        long nowNanos = shard.environment().nanos();
+        removeComparedPairs();
+        uncomparedSinceNanos.forEach((pair, since) ->
+                lags.accept(Lag.ofNanos(pair.peer(), Lag.Kind.ORDINARY, nowNanos - since)));
+        for (HintBacklog hints : shard.engine().hintBacklogs()) {
+            long millis = shard.environment().wallMillis() - hints.oldestCreatedAtMillis();
+            lags.accept(new Lag(hints.target().value(), Lag.Kind.RECORDED, Math.max(0, millis)));
+        }
+        // A pending repair has no stored time, so it ages from its first report.
+        Set<PendingRepair> repairs = shard.engine().pendingRepairs().keySet();
+        pendingSinceNanos.keySet().retainAll(repairs);
+        for (PendingRepair repair : repairs) {
+            long since = pendingSinceNanos.computeIfAbsent(repair, _ -> nowNanos);
+            NodeId target =
+                    repair.reason() == PendingRepair.Reason.MISSED_HINT
+                            ? repair.peer()
+                            : shard.self();
+            lags.accept(Lag.ofNanos(target, Lag.Kind.RECORDED, nowNanos - since));
+        }
+    }
+}
