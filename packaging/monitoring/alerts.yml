@@ -20,6 +20,12 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} reaches no member of the region {{ $labels.region }}. Restore the network, or see docs/regions.md."
+      - alert: CoterieRegionLags
+        expr: coterie_region_lag_seconds > 600 and on (instance) coterie_region_oldest == 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has writes that the region {{ $labels.region }} has not confirmed for 10 minutes. 'coterie status' gives the reason."
       - alert: CoterieChangeStuck
         expr: coterie_change_waits_for > 0
         for: 5m

@@ -2,6 +2,7 @@ package coterie.console;
 
 import static coterie.console.MemberAssessment.pluralize;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
 import coterie.console.MemberReports.MemberResponse;
 import coterie.http.document.HintsDocument;
@@ -34,11 +35,11 @@ public record SafetyAssessment(
         List<Reason> reasons,
         List<Node> nodes,
         List<Partition> partitions,
-        List<RegionStatus> regions) {
+        List<Region> regions) {
 
     /** The safety levels, from best to worst. */
     public enum Verdict {
-        /** Every replica is available and verified, and no hints are pending. */
+        /** Every replica is available and verified, and lacks only writes in flight. */
         SAFE,
         /** There is a problem, but a majority of each key's replicas is healthy. */
         DEGRADED,
@@ -56,6 +57,20 @@ public record SafetyAssessment(
 
     /** A problem, its remedy and its severity. */
     public record Reason(Verdict verdict, String text) {}
+
+    /**
+     * A region as all members see it.
+     *
+     * @param oldest whether it comes first in the global preference lists
+     * @param lagSeconds for how long a member has been known to lack writes, or 0
+     * @param lagKnown false if the lag may be longer, because a member does not report it or the
+     *     region stores no replicas
+     */
+    public record Region(
+            @JsonUnwrapped RegionStatus status,
+            boolean oldest,
+            long lagSeconds,
+            boolean lagKnown) {}
 
     /** The status of one member. If it sent no report, it has only an id and a state. */
     public record Node(
@@ -124,6 +139,8 @@ public record SafetyAssessment(
                 .sorted(Comparator.comparing(member -> !isMissingOrSick(member.getValue())))
                 .forEach(member ->
                         checkMember(member.getKey(), member.getValue(), partitions, reasons));
+        LagAssessment lag = new LagAssessment(ring, responses);
+        reasons.addAll(lag.reasons());
         reasons.sort(Comparator.comparing(Reason::verdict).reversed());
         return new SafetyAssessment(
                 reasons.isEmpty() ? Verdict.SAFE : reasons.getFirst().verdict(),
@@ -132,7 +149,7 @@ public record SafetyAssessment(
                         .map(element -> node(element.getKey(), element.getValue()))
                         .toList(),
                 partitions,
-                RegionAssessment.merge(reports));
+                RegionAssessment.merge(reports).stream().map(lag::describe).toList());
     }
 
     private static Partition partition(

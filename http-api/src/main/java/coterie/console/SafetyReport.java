@@ -3,6 +3,7 @@ package coterie.console;
 import coterie.http.document.CorruptionDocument;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.Health;
+import coterie.replication.api.LagReport;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.membership.ClockStatus;
 import coterie.replication.repair.AntiEntropyStatus;
@@ -41,7 +42,8 @@ public record SafetyReport(
         CorruptionDocument corruption,
         long unrepairedRows,
         List<String> bucketsShortOfIdSpace,
-        Health health) {
+        Health health,
+        LagReport lag) {
 
     /** The report needs no disk, and {@code status} must not wait long for a frozen member. */
     private static final Duration TIMEOUT = Duration.ofMillis(1_250);
@@ -64,6 +66,8 @@ public record SafetyReport(
                             "bucketsShortOfIdSpace",
                             List.of(),
                             "health",
-                            Health.HEALTHY),
+                            Health.HEALTHY,
+                            "lag",
+                            LagReport.UNKNOWN),
                     TIMEOUT);
 }

@@ -82,18 +82,25 @@ function partitionArcs(state, byZone, onSelectPartition) {
   });
 }
 
+/** @param {import("./types.js").Region} region */
+function describeLag({ lagSeconds, lagKnown }) {
+  if (!lagSeconds) return lagKnown ? "none" : "unknown";
+  return h("span", { class: "warn" }, `${lagKnown ? "" : "at least "}${formatDuration(lagSeconds)}`);
+}
+
 /** @param {import("./types.js").Region[]} regions */
 function regionsCard(regions) {
   const rows = regions.map((region) => [
-    region.name,
+    region.oldest ? `${region.name} (oldest)` : region.name,
     h("span", { class: region.reachable < region.members && "bad" }, `${region.reachable} of ${region.members}`),
     region.voters,
+    describeLag(region),
     formatDuration(region.oldestHintSeconds),
     region.neverRepaired > 0 ? "not since startup" : formatDuration(region.oldestRepairSeconds),
   ]);
   return card(
     "Regions",
-    table("Regions", ["Region", "Reachable members", "Voters", "Oldest hint", "Oldest repair"], rows),
+    table("Regions", ["Region", "Reachable members", "Voters", "Lag", "Oldest hint", "Oldest repair"], rows),
     note("Each region stores every ordinary key. The ring below shows the replicas that strict requests use."),
   );
 }

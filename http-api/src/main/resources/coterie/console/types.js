@@ -19,7 +19,7 @@
  * @typedef {{id: number, replicas: string[], missing: string[], unverified: string[], comparedAt: ?string}} Partition
  * @typedef {{target: string, hints: number, bytes: number, oldestAgeSeconds: number}} Hints
  * @typedef {{name: string, members: number, reachable: number, voters: number, oldestHintSeconds: number,
- *   oldestRepairSeconds: number, neverRepaired: number}} Region
+ *   oldestRepairSeconds: number, neverRepaired: number, oldest: boolean, lagSeconds: number, lagKnown: boolean}} Region
  * @typedef {{verdict: Verdict, reasons: {verdict: Verdict, text: string}[], partitions: Partition[], regions: Region[],
  *   nodes: {id: string, state: string, hints: Hints[], antiEntropy: ?RepairRound}[]}} Safety
  * @typedef {{uptimeMillis: number, pid: number, processorMillis: number, reads: number, writes: number,

@@ -12,6 +12,8 @@ import coterie.http.document.CorruptionDocument;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Health;
+import coterie.replication.api.Lag;
+import coterie.replication.api.LagReport;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.membership.ClockStatus;
 import coterie.replication.repair.AntiEntropyStatus;
@@ -36,6 +38,19 @@ class SafetyAssessmentTest {
             List<HintsDocument.Target> hints,
             Map<String, Set<Integer>> unverified,
             StrongStatus strong) {
+        return report(full, hints, unverified, strong, new LagReport(List.of(), 7, List.of()));
+    }
+
+    private static SafetyReport report(LagReport lag) {
+        return report(false, List.of(), Map.of(), StrongStatus.NONE, lag);
+    }
+
+    private static SafetyReport report(
+            boolean full,
+            List<HintsDocument.Target> hints,
+            Map<String, Set<Integer>> unverified,
+            StrongStatus strong,
+            LagReport lag) {
         return new SafetyReport(
                 true,
                 full,
@@ -52,7 +67,8 @@ class SafetyAssessmentTest {
                 CorruptionDocument.NONE,
                 0,
                 List.of(),
-                Health.HEALTHY);
+                Health.HEALTHY,
+                lag);
     }
 
     private void setReport(String member, SafetyReport report) {
@@ -193,7 +209,8 @@ class SafetyAssessmentTest {
                         CorruptionDocument.NONE,
                         0,
                         List.of(),
-                        Health.HEALTHY);
+                        Health.HEALTHY,
+                        LagReport.UNKNOWN);
         NodeId self = new NodeId("n1");
 
         SafetyAssessment safety =
@@ -252,21 +269,29 @@ class SafetyAssessmentTest {
                                     CorruptionDocument.NONE,
                                     0,
                                     List.of(),
-                                    Health.HEALTHY));
+                                    Health.HEALTHY,
+                                    LagReport.UNKNOWN));
                     assertVerdict(assess(3, 3), Verdict.DEGRADED, reason);
                 });
     }
 
-    private SafetyAssessment assessTwoRegions() {
+    private static Ring twoRegions() {
         List<Member> members =
                 IntStream.rangeClosed(1, 6)
                         .mapToObj(i ->
                                 new Member(new NodeId("n" + i), "z", 1, i <= 3 ? "home" : "east"))
                         .toList();
+        return Ring.initial(members, 8);
+    }
+
+    private SafetyAssessment assessTwoRegions() {
         SafetyReport healthy = report(false, List.of(), Map.of(), StrongStatus.NONE);
-        members.forEach(member ->
-                responses.putIfAbsent(member.id(), new MemberResponse<>(ReplicaState.OK, healthy)));
-        return SafetyAssessment.of(Ring.initial(members, 8), new TreeSet<>(List.of(3)), responses);
+        twoRegions()
+                .members()
+                .forEach(member ->
+                        responses.putIfAbsent(
+                                member.id(), new MemberResponse<>(ReplicaState.OK, healthy)));
+        return SafetyAssessment.of(twoRegions(), new TreeSet<>(List.of(3)), responses);
     }
 
     @Test
@@ -288,10 +313,43 @@ class SafetyAssessmentTest {
     }
 
     @Test
-    void aReportOfVersion04HasNoCorruption() throws Exception {
-        SafetyReport report = report(false, List.of(), Map.of(), StrongStatus.NONE);
+    void lagDegradesTheClusterAndIsShownForItsRegion() {
+        setReport(
+                "n1",
+                report(
+                        new LagReport(
+                                List.of(new Lag("n4", Lag.Kind.STRONG, 4_500)), 7, List.of())));
+        assertVerdict(assessTwoRegions(), Verdict.DEGRADED, "n4 may lack writes of strong keys");
+        assertThat(describe("east")).endsWith("oldest=false, lagSeconds=5, lagKnown=true]");
+        assertThat(describe("home")).endsWith("oldest=true, lagSeconds=0, lagKnown=true]");
+
+        setFailure("n5", ReplicaState.UNREACHABLE);
+        assertThat(describe("home")).endsWith("lagKnown=false]");
+    }
+
+    private String describe(String region) {
+        return new LagAssessment(twoRegions(), responses)
+                .describe(new RegionStatus(region, 3, 3, 0, 0, 0, 0))
+                .toString();
+    }
+
+    @Test
+    void missingMetadataDegradesTheClusterUnlessItIsInFlight() {
+        setReport("n1", report(new LagReport(List.of(), 8, List.of(new LagReport.Change(8, 100)))));
+        assertThat(assess(3, 3).verdict()).isEqualTo(Verdict.SAFE);
+
+        setReport(
+                "n1", report(new LagReport(List.of(), 8, List.of(new LagReport.Change(8, 9_000)))));
+        setReport("n2", report(LagReport.UNKNOWN));
+        assertThat(assess(3, 3).reasons().getFirst().text())
+                .startsWith("n3 may lack changes of the cluster metadata");
+    }
+
+    @Test
+    void aReportOfVersion04HasNoCorruptionAndNoLag() throws Exception {
+        SafetyReport report = report(LagReport.UNKNOWN);
         ObjectNode older = new JsonMapper().valueToTree(report);
-        older.remove(List.of("corruption", "unrepairedRows"));
+        older.remove(List.of("corruption", "unrepairedRows", "lag"));
 
         assertThat(SafetyReport.TOPIC.read(older.toString())).isEqualTo(report);
     }

@@ -1,6 +1,7 @@
 package coterie.http;
 
 import coterie.http.admin.RepairStatus;
+import coterie.replication.api.LagReport;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.ScrubStatus;
 import coterie.ring.NodeId;
@@ -19,6 +20,7 @@ public final class FakeRepairStatus implements RepairStatus {
 
     public volatile List<HintBacklog> hints = List.of();
     public volatile ScrubStatus scrub = ScrubStatus.NONE;
+    public volatile LagReport lag = new LagReport(List.of(), 0, List.of());
     volatile AntiEntropyStatus round = new AntiEntropyStatus(6, false, 2, 2, 3, 1);
     public volatile RepairState repairState = new RepairState(List.of(), 0, 0);
     public final SortedSet<PendingRepair> pendingRepairs = new TreeSet<>();
@@ -64,6 +66,11 @@ public final class FakeRepairStatus implements RepairStatus {
     public void collectRepairState(Consumer<RepairState> listener) {
         RepairState snapshot = repairState;
         Thread.ofVirtual().start(() -> listener.accept(snapshot));
+    }
+
+    @Override
+    public void reportLag(Consumer<LagReport> listener) {
+        listener.accept(lag);
     }
 
     @Override

@@ -2,6 +2,7 @@ package coterie.server;
 
 import coterie.http.admin.RepairStatus;
 import coterie.replication.Node;
+import coterie.replication.api.LagReport;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
@@ -132,6 +133,11 @@ final class RepairView implements RepairStatus {
                                                     onTreeResult.accept(
                                                             view != null && view.trusted())));
         }
+    }
+
+    @Override
+    public void reportLag(Consumer<LagReport> listener) {
+        node.repair().reportLag(listener);
     }
 
     @Override

@@ -160,7 +160,23 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
                                         ? PlanText.formatSeconds(
                                                 region.path("oldestRepairSeconds").asLong())
                                         : "not since startup")
+                .column("LAG", StatusCommand::lagColumn)
+                .column(
+                        "OLDEST REGION",
+                        region ->
+                                region.has("oldest")
+                                        ? (region.path("oldest").asBoolean() ? "yes" : "no")
+                                        : "unknown")
                 .lines();
+    }
+
+    private static String lagColumn(JsonNode region) {
+        long seconds = region.path("lagSeconds").asLong();
+        boolean isKnown = region.path("lagKnown").asBoolean();
+        if (seconds == 0) {
+            return isKnown ? "none" : "unknown";
+        }
+        return (isKnown ? "" : "at least ") + PlanText.formatSeconds(seconds);
     }
 
     private static String voterColumn(ClusterDocument cluster, Member member) {

@@ -8,6 +8,7 @@ import coterie.console.TrafficReport;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestMeter;
 import coterie.replication.api.Health;
+import coterie.replication.api.LagReport;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.membership.ClusterView;
 import coterie.ring.Key;
@@ -94,13 +95,16 @@ public record LocalReports(
     private CompletableFuture<SafetyReport> safety() {
         CompletableFuture<List<StorageStatistics>> storage = new CompletableFuture<>();
         CompletableFuture<RepairStatus.RepairState> repairState = new CompletableFuture<>();
+        CompletableFuture<LagReport> lag = new CompletableFuture<>();
         status.storage(storage::complete);
         repairStatus.collectRepairState(repairState::complete);
-        return storage.thenCombine(repairState, this::safety);
+        repairStatus.reportLag(lag::complete);
+        return CompletableFuture.allOf(storage, repairState, lag)
+                .thenApply(_ -> safety(storage.join(), repairState.join(), lag.join()));
     }
 
     private SafetyReport safety(
-            List<StorageStatistics> storage, RepairStatus.RepairState repairState) {
+            List<StorageStatistics> storage, RepairStatus.RepairState repairState, LagReport lag) {
         Map<Integer, Long> verifiedAtMillis = new TreeMap<>();
         repairState
                 .sessions()
@@ -136,6 +140,7 @@ public record LocalReports(
                         .map(Key::bucket)
                         .distinct()
                         .toList(),
-                cluster.healthOf(cluster.self()));
+                cluster.healthOf(cluster.self()),
+                lag);
     }
 }

@@ -1,6 +1,8 @@
 package coterie.http.admin;
 
 import coterie.console.RegionStatus;
+import coterie.replication.api.Lag;
+import coterie.replication.api.LagReport;
 import coterie.replication.membership.ClusterChanges;
 import coterie.replication.membership.ClusterView;
 import coterie.ring.NodeId;
@@ -17,6 +19,7 @@ final class RegionMonitor {
     private final ClusterChanges changes;
     private final RepairStatus repair;
     private final List<RegionGauge> gauges;
+    private LagReport lag = LagReport.UNKNOWN;
 
     private record RegionGauge(MultiGauge gauge, ToDoubleFunction<RegionStatus> value) {
 
@@ -51,6 +54,20 @@ final class RegionMonitor {
                                 RegionStatus::voters),
                         new RegionGauge(
                                 meters.multiGauge(
+                                        "coterie.region.oldest",
+                                        "1 for the oldest region, and 0 for the others"),
+                                region ->
+                                        cluster.ring().regions().indexOf(region.name()) == 0
+                                                ? 1
+                                                : 0),
+                        new RegionGauge(
+                                meters.multiGauge(
+                                        "coterie.region.lag.seconds",
+                                        "For how long this node has known that a region may lack"
+                                                + " writes of keys"),
+                                this::lagSeconds),
+                        new RegionGauge(
+                                meters.multiGauge(
                                         "coterie.region.oldest.hint.age.seconds",
                                         "The age of the oldest hint, by the target's region"),
                                 RegionStatus::oldestHintSeconds),
@@ -66,9 +83,19 @@ final class RegionMonitor {
     }
 
     /** Updates the gauges, which keep their values until the next refresh. */
-    synchronized void refresh(RepairStatus.RepairState state) {
+    synchronized void refresh(RepairStatus.RepairState state, LagReport newLag) {
+        lag = newLag;
         List<RegionStatus> regions = regions(state);
         gauges.forEach(gauge -> gauge.publish(regions));
+    }
+
+    private long lagSeconds(RegionStatus region) {
+        return Lag.longestSeconds(
+                lag.lags(),
+                cluster.metadata()
+                        .membership()
+                        .membersByRegion()
+                        .getOrDefault(region.name(), List.of()));
     }
 
     List<RegionStatus> regions(RepairStatus.RepairState state) {

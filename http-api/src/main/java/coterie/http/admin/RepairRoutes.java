@@ -132,12 +132,13 @@ public final class RepairRoutes {
      */
     void refresh(HttpExchange exchange, Runnable onRefreshed) {
         status.collectRepairState(state ->
-                exchange.runOnEventLoop(() -> {
-                    latestState = state;
-                    hintGauges.refresh();
-                    regionMonitor.refresh(state);
-                    onRefreshed.run();
-                }));
+                status.reportLag(lag ->
+                        exchange.runOnEventLoop(() -> {
+                            latestState = state;
+                            hintGauges.refresh();
+                            regionMonitor.refresh(state, lag);
+                            onRefreshed.run();
+                        })));
     }
 
     /**

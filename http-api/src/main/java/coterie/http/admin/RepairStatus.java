@@ -1,5 +1,6 @@
 package coterie.http.admin;
 
+import coterie.replication.api.LagReport;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
@@ -43,6 +44,9 @@ public interface RepairStatus {
 
     /** Collects the repair state of every shard. The listener is called once, on any thread. */
     void collectRepairState(Consumer<RepairState> listener);
+
+    /** Reports the writes that replicas may lack. The listener is called once, on any thread. */
+    void reportLag(Consumer<LagReport> listener);
 
     /**
      * The state of a node's anti-entropy repair.

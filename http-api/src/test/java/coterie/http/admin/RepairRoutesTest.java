@@ -6,6 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
 import coterie.http.FakeRepairStatus;
 import coterie.http.RawClient;
+import coterie.replication.api.Lag;
+import coterie.replication.api.LagReport;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
@@ -188,6 +190,19 @@ class RepairRoutesTest {
             assertThat(api.store.puts.getLast().kind())
                     .hasToString(kind.toUpperCase(java.util.Locale.ROOT));
         }
+    }
+
+    @Test
+    void lagIsInTheMetricsAndTheSafetyReport() {
+        api.repair.lag =
+                new LagReport(List.of(new Lag("n1", Lag.Kind.STRONG, 7_000)), 0, List.of());
+
+        assertThat(api.request("GET", "/metrics").text())
+                .contains(
+                        "coterie_region_lag_seconds{region=\"home\"} 7.0",
+                        "coterie_region_oldest{region=\"home\"} 1.0");
+        assertThat(api.request("GET", "/v1/cluster/safety").text())
+                .contains("\"regions\":[{\"name\":\"home\"", "\"oldest\":true,\"lagSeconds\":7");
     }
 
     @Test

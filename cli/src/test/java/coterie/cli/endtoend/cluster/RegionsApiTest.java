@@ -131,7 +131,8 @@ class RegionsApiTest {
         assertThat(cluster.run(EAST, "export", "split").status()).isEqualTo(1);
         assertThat(cluster.run(HOME, "status").assertSuccess())
                 .contains("health: degraded", "The region east is unreachable")
-                .containsPattern("east +0 of 3");
+                .containsPattern("east +0 of 3")
+                .containsPattern("home +3 of 3 .* (unknown|at least .*) +yes");
         assertThat(new String(cluster.api(HOME).get("/metrics").body(), UTF_8))
                 .contains(
                         "coterie_region_reachable_members{region=\"east\"} 0.0",
