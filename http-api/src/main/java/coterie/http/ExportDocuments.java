@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.http.admin.BucketRoutes;
 import coterie.http.keys.ContextTokens;
-import coterie.http.keys.MapDocument;
 import coterie.http.keys.ObjectDocument;
 import coterie.replication.api.BucketProperties;
 import coterie.ring.Key;
@@ -20,9 +19,7 @@ public final class ExportDocuments {
 
     public static byte[] objectDocument(Key key, Siblings siblings) {
         return ObjectDocument.toJson(
-                key,
-                ContextTokens.encode(key, siblings.context(), null),
-                MapDocument.clientView(siblings));
+                key, ContextTokens.encode(key, siblings.context(), null), siblings);
     }
 
     public static Map<String, Object> properties(BucketProperties properties) {

@@ -27,6 +27,7 @@ import coterie.http.admin.BucketRoutes;
 import coterie.http.admin.ChangeProgress;
 import coterie.http.admin.ClusterRoutes;
 import coterie.http.admin.ConsoleRoutes;
+import coterie.http.admin.FencingFloorRoutes;
 import coterie.http.admin.LocalReports;
 import coterie.http.admin.MemberRoutes;
 import coterie.http.admin.MetadataProposer;
@@ -34,6 +35,7 @@ import coterie.http.admin.NodeRoutes;
 import coterie.http.admin.RepairRoutes;
 import coterie.http.admin.ReportRoutes;
 import coterie.http.admin.StrongKeyGauges;
+import coterie.http.admin.TokenRestoreRoute;
 import coterie.http.admin.TokenRoutes;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.ApiOperation;
@@ -65,6 +67,7 @@ import java.io.UncheckedIOException;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Declares all routes, each with its endpoint and required permission. Routes are matched in order
@@ -117,6 +120,7 @@ final class RouteTable {
     void register() {
         registerOrdinaryKeyRoutes();
         registerStrongKeyRoutes();
+        registerLockRoutes();
         registerClusterRoutes();
         registerNodeRoutes();
         registerBackupRoutes();
@@ -140,6 +144,9 @@ final class RouteTable {
         routes.at(
                 "/v1/kv-json/{bucket}/{key}",
                 on(PUT, ApiOperation.PUT, whenReadyAllowingExpiry(keys::put)));
+        routes.at(
+                "/v1/kv-restore/{bucket}/{key}",
+                on(PUT, ApiOperation.RESTORE, whenReady(keys::restore)));
         routes.at("/v1/siblings/{bucket}/{key}", on(GET, ApiOperation.GET, whenReady(keys::get)));
         routes.at(
                 "/v1/kv/{bucket}",
@@ -159,15 +166,18 @@ final class RouteTable {
         int maxValueBytes = Math.min(dependencies.maxValueBytes(), StrongRequest.MAX_VALUE_BYTES);
         StrongKeyAdmission strongAdmission =
                 new StrongKeyAdmission(admission, new FencingTokenValidator(dependencies.strong()));
-        StrongKeyRoutes strong =
-                new StrongKeyRoutes(
-                        dependencies.strong(),
-                        dependencies.cluster(),
-                        listRoute,
-                        meter,
-                        strongAdmission,
-                        watches,
-                        new ContentReader(maxValueBytes));
+        Function<ContentReader, StrongKeyRoutes> withReader =
+                reader ->
+                        new StrongKeyRoutes(
+                                dependencies.strong(),
+                                dependencies.cluster(),
+                                listRoute,
+                                meter,
+                                strongAdmission,
+                                watches,
+                                reader);
+        StrongKeyRoutes strong = withReader.apply(new ContentReader(maxValueBytes));
+        StrongKeyRoutes restores = withReader.apply(ContentReader.forStrongRestore(maxValueBytes));
         routes.at(
                 "/v1/strong/{bucket}/{key}",
                 onGetOrHead(STRONG_GET, whenReady(strong::get)),
@@ -177,6 +187,9 @@ final class RouteTable {
         routes.at(
                 "/v1/strong-json/{bucket}/{key}",
                 on(PUT, STRONG_PUT, whenReadyAllowingExpiry(strong::put)));
+        routes.at(
+                "/v1/strong-restore/{bucket}/{key}",
+                on(PUT, ApiOperation.RESTORE, whenReadyAllowingExpiry(restores::put)));
         routes.at(
                 "/v1/strong/{bucket}",
                 onGetOrHead(LIST, whenReady(strong::list)),
@@ -191,10 +204,15 @@ final class RouteTable {
                         maxValueBytes);
         routes.at("/v1/transactions/{id}", on(PUT, TRANSACTION, whenReady(transactions::transact)));
         routes.at("/v1/snapshot", on(POST, SNAPSHOT, whenReady(transactions::snapshot)));
+    }
 
+    private void registerLockRoutes() {
         LockRoutes locks =
                 new LockRoutes(
-                        new LockLoop(vertx, dependencies.strong()),
+                        new LockLoop(
+                                vertx,
+                                dependencies.strong(),
+                                () -> dependencies.cluster().metadata().strong().fencingFloor()),
                         meter,
                         admission,
                         dependencies.gate());
@@ -204,6 +222,11 @@ final class RouteTable {
                 on(POST, LOCK, whenReady(locks::acquire)),
                 on(PUT, LOCK, whenReady(locks::renew)),
                 on(DELETE, LOCK, whenReady(locks::release)));
+        FencingFloorRoutes floor = new FencingFloorRoutes(dependencies.cluster(), proposer);
+        routes.at(
+                "/v1/cluster/fencing-floor",
+                on(GET, STATUS, withoutQueryParameters(floor::get)),
+                on(POST, ADMIN, whenReady(withoutQueryParameters(floor::raise))));
     }
 
     private void registerClusterRoutes() {
@@ -247,7 +270,12 @@ final class RouteTable {
         routes.at(
                 "/v1/caller/access-key",
                 on(GET, STATUS, withoutQueryParameters(tokens::accessKey)));
-        routes.at("/v1/tokens", on(GET, ADMIN, withoutQueryParameters(tokens::list)));
+        TokenRestoreRoute restore =
+                new TokenRestoreRoute(dependencies.cluster(), proposer, dependencies.access());
+        routes.at(
+                "/v1/tokens",
+                on(GET, ADMIN, withoutQueryParameters(tokens::list)),
+                on(POST, ADMIN, whenReady(withoutQueryParameters(restore::post))));
         routes.at(
                 "/v1/tokens/{id}",
                 on(PUT, ADMIN, whenReady(tokens::create)),

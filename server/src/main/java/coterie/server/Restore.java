@@ -7,7 +7,9 @@ import coterie.consensus.Snapshot;
 import coterie.http.admin.BackupSource;
 import coterie.replication.membership.BootstrapSnapshot;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.strong.lock.FencingFloor;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
@@ -156,6 +158,12 @@ public final class Restore {
                                 oldMetadata.version())
                         .apply(new Command.NewGeneration(epoch))
                         .state();
+        if (newMetadata.supports(ClusterVersion.V0_5)) {
+            long floor =
+                    FencingFloor.after(
+                            oldMetadata.strong().fencingFloor(), newest.manifest().takenAtMillis());
+            newMetadata = newMetadata.apply(new Command.RaiseFencingFloor(floor)).state();
+        }
         write(
                 byNode.getOrDefault(node.value(), newest),
                 id,
@@ -223,12 +231,11 @@ public final class Restore {
                                 + " to "
                                 + Instant.ofEpochMilli(backupTimes.getMax())
                                 + "; writes and deletes in that period may or may not be included");
-        if (metadata.strong().isInUse()) {
-            warnings.add(
-                    (isConsistent
-                                    ? ""
-                                    : "transactions in that period may be included partially, and ")
-                            + "locks will reissue later fencing tokens");
+        if (metadata.strong().isInUse() && !isConsistent) {
+            warnings.add("transactions in that period may be included partially");
+        }
+        if (metadata.strong().isInUse() && !metadata.supports(ClusterVersion.V0_5)) {
+            warnings.add("locks will reissue later fencing tokens");
         }
         if (!metadata.credentials().isEmpty()) {
             warnings.add(

@@ -4,10 +4,14 @@ import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
+import coterie.storage.version.MapExpiry;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -202,5 +206,75 @@ public record CoordinatedWrite(
     @Override
     public boolean canUseReservedSpace() {
         return value instanceof Tombstone;
+    }
+
+    /**
+     * An update that gives a key all its values at once, at a primary. The limits on siblings and
+     * maps do not apply, because merges take a key beyond them. It never adds to other values, so
+     * repeating it cannot grow the key.
+     *
+     * @param values plain values, tombstones and map entries; at least one
+     * @param mapExpiresAtMillis the expiry of the map entries, or {@link Value#NEVER}
+     * @param context must cover every value that a read of this replica would return
+     * @param prunedContext as for {@link CoordinatedWrite}
+     * @param clusterMillis the cluster time, which a map needs, or {@link Value#NO_TIME}
+     */
+    public record Restore(
+            List<Value> values,
+            long mapExpiresAtMillis,
+            CausalContext context,
+            CausalContext prunedContext,
+            long writtenAtMillis,
+            int replicaCount,
+            long clusterMillis)
+            implements Update {
+
+        @Override
+        public Change apply(RecordLookup current, DotSource dotSource) {
+            Siblings existing = current.siblings();
+            if (context.greatestCounterOf(dotSource.incarnation()) > dotSource.lastCounter()) {
+                return new Change.UnissuedDot(dotSource.lastCounter());
+            }
+            for (Sibling sibling : existing.visibleAt(clusterMillis, false).values()) {
+                if (!sibling.isTombstone() && !context.covers(sibling.dot())) {
+                    return new Change.TooManySiblings(values.size());
+                }
+            }
+            CausalContext superseded = existing.context().join(context.without(prunedContext));
+            Dot dot = freshDot(current, dotSource);
+            List<Sibling> added = new ArrayList<>(values.size() + 1);
+            for (Value value : values) {
+                dot = added.isEmpty() ? dot : new Dot(dot.actor(), dotSource.nextCounter());
+                added.add(new Sibling(dot, writtenAtMillis, value));
+            }
+            if (mapExpiresAtMillis != Value.NEVER) {
+                dot = new Dot(dot.actor(), dotSource.nextCounter());
+                added.add(
+                        MapExpiry.of(List.of())
+                                .nextMarker(
+                                        dot,
+                                        superseded.withAllUpTo(dot),
+                                        clusterMillis,
+                                        OptionalLong.of(mapExpiresAtMillis)));
+            }
+            Siblings restored = Siblings.of(superseded.withAllUpTo(dot), added);
+            int maxReplicaCount =
+                    current instanceof RecordLookup.Found found
+                            ? Math.max(replicaCount, found.record().replicaCount())
+                            : replicaCount;
+            return new Change.Store(
+                    new StoredRecord(restored, maxReplicaCount, dot.actor(), current.verified()),
+                    restored.context());
+        }
+
+        @Override
+        public long sizeBytes() {
+            return values.stream().mapToLong(Value::sizeBytes).sum();
+        }
+
+        @Override
+        public boolean canUseReservedSpace() {
+            return false;
+        }
     }
 }

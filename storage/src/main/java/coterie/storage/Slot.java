@@ -22,6 +22,7 @@ public sealed interface Slot {
                 case CoordinatedWrite _,
                         Merge.Touch _,
                         MapWrite _,
+                        CoordinatedWrite.Restore _,
                         FoldCounters _,
                         Merge _,
                         MergeDelta _,
@@ -59,6 +60,7 @@ public sealed interface Slot {
                         DiscardCorruptHint _ ->
                         true;
                 case MapWrite _,
+                        CoordinatedWrite.Restore _,
                         FoldCounters _,
                         Merge _,
                         MergeDelta _,

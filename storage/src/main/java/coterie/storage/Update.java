@@ -13,6 +13,7 @@ public sealed interface Update
         permits CoordinatedWrite,
                 Merge.Touch,
                 MapWrite,
+                CoordinatedWrite.Restore,
                 FoldCounters,
                 Merge,
                 MergeDelta,

@@ -30,6 +30,8 @@ public enum ApiOperation {
     /** The lock routes check the role, because a lock's name need not be a valid bucket name. */
     LOCK(RequiredRole.ANY_ROLE),
     LOCK_GET(RequiredRole.ANY_ROLE),
+    /** A write that may exceed the limits of a key. */
+    RESTORE(RequiredRole.ADMIN),
     BUCKET_GET(RequiredRole.READ),
     BUCKET_PUT(RequiredRole.ADMIN),
     BUCKET_DELETE(RequiredRole.ADMIN),

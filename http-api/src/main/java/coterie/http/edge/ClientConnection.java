@@ -129,7 +129,7 @@ public final class ClientConnection {
     }
 
     /** The common name in the client's certificate, which TLS has verified; empty without one. */
-    String certificateName() {
+    public String certificateName() {
         if (certificateName == null) {
             SslHandler tls = channel.pipeline().get(SslHandler.class);
             try {

@@ -140,7 +140,7 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         }
         Siblings siblings = result.siblings();
         if (siblings != null) {
-            ObjectDocument.writeSiblings(MapDocument.clientView(siblings), true, json);
+            ObjectDocument.writeSiblings(siblings, true, json);
         }
         Problem problem = result.problem();
         if (problem != null) {

@@ -1,8 +1,12 @@
 package coterie.http.keys;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.HttpExchange;
+import coterie.http.edge.PercentEncoding;
 import coterie.http.edge.RequestRejectedException;
+import coterie.replication.api.StrongRequest;
 import coterie.storage.version.Content;
 import io.vertx.core.http.HttpHeaders;
 import java.util.function.BiConsumer;
@@ -14,9 +18,28 @@ public final class ContentReader {
     static final int MAX_CONTENT_TYPE_LENGTH = 255;
 
     private final int maxValueBytes;
+    private final boolean isTypeEncoded;
 
     public ContentReader(int maxValueBytes) {
+        this(maxValueBytes, false);
+    }
+
+    private ContentReader(int maxValueBytes, boolean isTypeEncoded) {
         this.maxValueBytes = maxValueBytes;
+        this.isTypeEncoded = isTypeEncoded;
+    }
+
+    /**
+     * Reads a strong key's value that may have been written under a higher limit. Its content type
+     * is percent-encoded, because HTTP clients alter headers that are not ASCII.
+     */
+    public static ContentReader forStrongRestore(int maxValueBytes) {
+        // A message may hold the value together with a transaction's intent and other keys.
+        return new ContentReader(
+                Math.min(
+                        StrongRequest.MAX_VALUE_BYTES,
+                        RestoreBody.maxRecordBytes(maxValueBytes) / 4),
+                true);
     }
 
     int maxValueBytes() {
@@ -39,7 +62,7 @@ public final class ContentReader {
                 (body, reader) -> onContent.accept(new Content(contentType, body), reader));
     }
 
-    private static String contentType(HttpExchange exchange) {
+    private String contentType(HttpExchange exchange) {
         String encoding = exchange.headers().get(HttpHeaders.CONTENT_ENCODING);
         if (encoding != null && !encoding.equalsIgnoreCase("identity")) {
             throw RequestRejectedException.badRequest(
@@ -55,6 +78,24 @@ public final class ContentReader {
         if (type == null || type.isEmpty()) {
             return DEFAULT_CONTENT_TYPE;
         }
+        return isTypeEncoded
+                ? requireStorableType(
+                        new String(
+                                PercentEncoding.decodeText(type.getBytes(UTF_8), "Content-Type"),
+                                UTF_8))
+                : requireValidType(type);
+    }
+
+    /** Checks a content type that did not arrive as a header, but will be returned as one. */
+    static String requireStorableType(String type) {
+        if (type.isEmpty() || type.chars().anyMatch(c -> c > 0xFF || c == '\r' || c == '\n')) {
+            throw RequestRejectedException.badRequest(
+                    "the content type " + KeyEntry.quote(type) + " must be one line of Latin-1");
+        }
+        return requireValidType(type);
+    }
+
+    private static String requireValidType(String type) {
         // A leading NUL marks the entries of maps internally, and an HTTP/2 header can contain one.
         if (type.charAt(0) == 0) {
             throw RequestRejectedException.badRequest(

@@ -201,6 +201,11 @@ final class FailureMapper {
     }
 
     static Problem problem(Key key, Change.WriteRejection rejected, KeyWrite action) {
+        if (action instanceof KeyWrite.Restore && rejected instanceof Change.TooManySiblings) {
+            return Problem.of(
+                    ProblemCode.CONFLICT,
+                    "'" + key + "' has a value that the context does not cover");
+        }
         Problem problem = problem(key, rejected, action instanceof KeyWrite.UpdateMap);
         if (!(action instanceof KeyWrite.UpdateMap(MapUpdate update)) || !update.hasRequestId()) {
             return problem;

@@ -9,11 +9,13 @@ import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
+import coterie.http.edge.VersionGate;
 import coterie.replication.api.Failure;
 import coterie.replication.api.KeyWrite;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.ClusterView;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -208,6 +210,28 @@ public final class KeyRoutes {
                                                 expiry,
                                                 isForced),
                                 update -> write(exchange, key, update, context, options, body)));
+    }
+
+    /** Replaces all values of a key, whatever the limits on siblings and maps. */
+    public void restore(HttpExchange exchange, RequestTarget target) {
+        Key key = KeyPath.key(target.path());
+        target.parseAllowedParameters(Set.of());
+        RequestHeaders options =
+                keyOperations.parseOptions(exchange, key.bucket(), RequestKind.WRITE);
+        rejectConditions(exchange);
+        ContextTokens.ClientContext context = decodeContext(key, options);
+        VersionGate.require(cluster, ClusterVersion.V0_5, "the restore of a whole key");
+        int maxValueBytes = contentReader.maxValueBytes();
+        BodyReader.readAndRetain(
+                exchange,
+                RestoreBody.maxBodyBytes(maxValueBytes),
+                (json, body) ->
+                        Offload.parse(
+                                exchange,
+                                body,
+                                json.length,
+                                () -> RestoreBody.parse(json, maxValueBytes),
+                                restore -> write(exchange, key, restore, context, options, body)));
     }
 
     /** Changes a value's expiry. */

@@ -2,6 +2,7 @@ package coterie.http.keys;
 
 import com.fasterxml.jackson.databind.util.RawValue;
 import coterie.http.edge.Json;
+import coterie.http.edge.RequestRejectedException;
 import coterie.storage.map.MapView;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
@@ -9,6 +10,7 @@ import coterie.storage.version.MapExpiry;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -61,6 +63,27 @@ public final class MapDocument {
                 ? siblings.values().stream()
                         .allMatch(sibling -> sibling.value().isMapEntry() || sibling.isTombstone())
                 : siblings.values().size() == 1;
+    }
+
+    /**
+     * Whether a sibling of the {@link #clientView} is a plain value with the content type of a map.
+     */
+    static boolean isLookalike(Sibling visible, Siblings stored) {
+        return visible.value() instanceof Content content
+                && content.contentType().equals(CONTENT_TYPE)
+                && stored.values().stream()
+                        .filter(sibling -> sibling.dot().equals(visible.dot()))
+                        .limit(1)
+                        .noneMatch(sibling -> sibling.value().isMapEntry());
+    }
+
+    /** Whether a map can have this JSON. */
+    public static boolean isValid(byte[] json) {
+        try {
+            return !MapUpdateBody.parseMap(json, "").isEmpty();
+        } catch (IOException | RequestRejectedException _) {
+            return false;
+        }
     }
 
     private static byte[] toJson(MapView map) {

@@ -12,6 +12,7 @@ import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapUpdateCodec;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -26,6 +27,9 @@ final class MapUpdateBody {
 
     static final List<String> OPERATIONS =
             List.of("increment", "add", "remove", "assign", "enable", "disable", "clear");
+
+    /** More than 2^64 increments of 64 bits would be needed to exceed this. */
+    private static final int MAX_TOTAL_BITS = 128;
 
     private final JsonParser parser;
     private final String requestId;
@@ -77,6 +81,51 @@ final class MapUpdateBody {
         } catch (IOException e) {
             throw Json.notJson(e);
         }
+    }
+
+    /**
+     * Parses a whole map, as {@link MapDocument} renders it.
+     *
+     * @param requestId makes the counters count once if two replicas store them
+     */
+    static List<MapEntry> parseMap(byte[] json, String requestId) throws IOException {
+        try (JsonParser parser = Json.FACTORY.createParser(json)) {
+            MapUpdateBody body = new MapUpdateBody(parser, requestId);
+            parser.nextToken();
+            body.readObject("the map", body::readSection);
+            if (parser.nextToken() != null || body.added.isEmpty()) {
+                throw RequestRejectedException.badRequest(
+                        "the map must be one JSON object with at least one field");
+            }
+            return List.copyOf(body.added.values());
+        }
+    }
+
+    private void readSection(String section) throws IOException {
+        switch (section) {
+            case "counters" -> readFields("'counters'", this::readTotal);
+            case "sets" -> readOperation("add");
+            case "registers" -> readOperation("assign");
+            case "flags" -> readOperation("enable");
+            default ->
+                    throw RequestRejectedException.badRequest(
+                            "the map has "
+                                    + KeyEntry.quote(section)
+                                    + ", but may have only counters, sets, registers and flags");
+        }
+    }
+
+    private void readTotal(String field) throws IOException {
+        if (parser.currentToken() != JsonToken.VALUE_NUMBER_INT
+                || parser.getBigIntegerValue().bitLength() > MAX_TOTAL_BITS) {
+            throw invalid(
+                    "the counter " + KeyEntry.quote(field),
+                    "an integer of at most " + MAX_TOTAL_BITS + " bits");
+        }
+        BigInteger total = parser.getBigIntegerValue();
+        // An amount with a request id has 64 bits.
+        String id = total.bitLength() < Long.SIZE ? requestId : "";
+        add(new MapEntry(MapEntry.Kind.COUNTER, field, id, total, 0));
     }
 
     private void readOperation(String operation) throws IOException {

@@ -57,7 +57,14 @@ public final class ObjectDocument {
      *
      * @param token the opaque context
      */
-    public static byte[] toJson(Key key, String token, Siblings siblings) {
+    public static byte[] toJson(Key key, String token, Siblings stored) {
+        return toJson(key, token, stored, MapDocument.clientView(stored));
+    }
+
+    /**
+     * @param siblings the client's view of the stored ones
+     */
+    static byte[] toJson(Key key, String token, Siblings stored, Siblings siblings) {
         ByteArrayOutputStream bytes =
                 new ByteArrayOutputStream(
                         256 * (1 + siblings.values().size())
@@ -65,7 +72,7 @@ public final class ObjectDocument {
         try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
             startKeyObject(key, json);
             json.writeStringField("context", token);
-            writeSiblings(siblings, false, json);
+            writeSiblings(stored, siblings, false, json);
             json.writeEndObject();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -181,7 +188,7 @@ public final class ObjectDocument {
             json.writeStringField(
                     "context",
                     ContextTokens.encode(key, read.siblings().context(), read.latestWriteMillis()));
-            writeSiblings(MapDocument.clientView(read.siblings()), isOneLine, json);
+            writeSiblings(read.siblings(), isOneLine, json);
         } else if (found != null) {
             json.writeStringField("version", found.version().toString());
             json.writeStringField("contentType", found.content().contentType());
@@ -209,11 +216,17 @@ public final class ObjectDocument {
      * @param isOneLine whether the output must be a single line; a JSON value that fails {@link
      *     #canEmbedInOneLine} is then written as Base64
      */
-    static void writeSiblings(Siblings siblings, boolean isOneLine, JsonGenerator json)
+    static void writeSiblings(Siblings stored, boolean isOneLine, JsonGenerator json)
+            throws IOException {
+        writeSiblings(stored, MapDocument.clientView(stored), isOneLine, json);
+    }
+
+    private static void writeSiblings(
+            Siblings stored, Siblings siblings, boolean isOneLine, JsonGenerator json)
             throws IOException {
         json.writeArrayFieldStart("siblings");
         for (Sibling sibling : siblings.values()) {
-            write(sibling, isOneLine, json);
+            write(sibling, stored, isOneLine, json);
         }
         json.writeEndArray();
     }
@@ -232,13 +245,17 @@ public final class ObjectDocument {
         return b == ' ' || b == '\t';
     }
 
-    private static void write(Sibling sibling, boolean isOneLine, JsonGenerator json)
+    private static void write(
+            Sibling sibling, Siblings stored, boolean isOneLine, JsonGenerator json)
             throws IOException {
         json.writeStartObject();
         json.writeStringField("dot", sibling.dot().toString());
         switch (sibling.value()) {
             case Tombstone _ -> json.writeBooleanField("deleted", true);
             case Content content -> json.writeStringField("contentType", content.contentType());
+        }
+        if (MapDocument.isLookalike(sibling, stored)) {
+            json.writeBooleanField("plain", true);
         }
         json.writeStringField("writtenAt", Json.formatTime(sibling.writtenAtMillis()));
         if (sibling.value() instanceof Content content) {

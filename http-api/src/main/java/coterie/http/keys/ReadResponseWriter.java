@@ -79,7 +79,9 @@ final class ReadResponseWriter {
         boolean isConditional = status == 200 || exchange.telemetry().isWatch();
         boolean isUnchanged = isConditional && HeaderValues.matchesIfNoneMatch(exchange, tag);
         byte[] document =
-                asDocument && !isUnchanged ? ObjectDocument.toJson(key, token, siblings) : null;
+                asDocument && !isUnchanged
+                        ? ObjectDocument.toJson(key, token, read.siblings(), siblings)
+                        : null;
         return new PreparedResponse(
                 isUnchanged,
                 () -> {

@@ -1,10 +1,13 @@
 package coterie.http.keys;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.Expiry;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.KeyPath;
+import coterie.http.edge.PercentEncoding;
 import coterie.http.edge.Problem;
 import coterie.http.edge.RequestFilter;
 import coterie.http.edge.RequestMeter;
@@ -296,6 +299,12 @@ public final class StrongKeyRoutes {
         } else if (HeaderValues.matchesIfNoneMatch(exchange, tag)) {
             exchange.end(304);
         } else {
+            if (content.contentType().indexOf('\t') >= 0) {
+                // The JDK's client reads a tab as a space, which would alter an export.
+                exchange.header(
+                        "Coterie-Content-Type",
+                        PercentEncoding.encodeForTarget(content.contentType().getBytes(UTF_8)));
+            }
             ReadResponseWriter.endSandboxed(exchange, content);
         }
     }

@@ -66,7 +66,7 @@ class AccessTest {
                 boolean isKeyRoute =
                         path.matches("/v1/(kv|siblings|strong|locks|changes)(-json)?/.*");
                 boolean isAdminRoute =
-                        path.matches("/v1/(tokens|node/b).*")
+                        path.matches("/v1/(tokens|node/b|\\w+-restore).*")
                                 || (!isRead && path.matches("/v1/(cluster|buckets|anti|node).*"));
                 Predicate<String> isForbidden =
                         token -> api.request(method.name(), path, token).status() == 403;

@@ -4,6 +4,7 @@ import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
+import java.util.List;
 
 /** What a write does to an ordinary key. */
 public sealed interface KeyWrite {
@@ -24,6 +25,12 @@ public sealed interface KeyWrite {
 
     /** Stores the siblings that a touch has read and changed. Requires cluster version 0.5. */
     record StoreTouched(Siblings siblings) implements KeyWrite {}
+
+    /**
+     * Replaces the key's values with these, as a {@link coterie.storage.CoordinatedWrite.Restore}.
+     * Requires cluster version 0.5.
+     */
+    record Restore(List<Value> values, long mapExpiresAtMillis) implements KeyWrite {}
 
     default boolean isDelete() {
         return this instanceof Store(Tombstone _);

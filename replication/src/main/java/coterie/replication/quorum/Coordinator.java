@@ -291,6 +291,9 @@ public final class Coordinator {
         switch (request.action()) {
             case KeyWrite.UpdateMap(MapUpdate update) ->
                     new MapWritePreparation(this, request, quorum, ifLate, listener).update(update);
+            case KeyWrite.Restore restore ->
+                    new MapWritePreparation(this, request, quorum, ifLate, listener)
+                            .restore(restore);
             case KeyWrite.Store(Value value) -> {
                 Consumer<WriteOutcome> onOutcome =
                         request.context() != null && self.isPrimary()

@@ -177,6 +177,7 @@ final class ForwardOperation extends Operation<WriteOutcome>
         boolean canCoordinate =
                 !hasEnded()
                         && !(request.action() instanceof KeyWrite.UpdateMap)
+                        && !(request.action() instanceof KeyWrite.Restore)
                         && coordinator.canCoordinateAsFallback(request.key(), quorum);
         if (canCoordinate) {
             endWithoutResult();

@@ -3,6 +3,7 @@ package coterie.replication.quorum;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
@@ -12,12 +13,15 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Target;
 import coterie.storage.Change;
+import coterie.storage.CoordinatedWrite;
 import coterie.storage.MapWrite;
 import coterie.storage.Merge;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.map.MapUpdate;
+import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
@@ -66,6 +70,28 @@ final class MapWritePreparation {
         } else {
             newWriteOperation().start(toWrite(update, Siblings.NONE), Siblings.NONE);
         }
+    }
+
+    /** Replaces the key's values. A map needs cluster time for its expiry and its request ids. */
+    void restore(KeyWrite.Restore restore) {
+        long writtenAtMillis = shard.environment().wallMillis();
+        if (restore.values().stream().anyMatch(Value::isMapEntry)) {
+            if (shard.clusterClock().trustedMillisOrRequestGrant() == Value.NO_TIME) {
+                listener.accept(Failure.NotReady.NO_CLUSTER_TIME);
+                return;
+            }
+            writtenAtMillis = shard.clusterClock().upperBoundMillis();
+        }
+        CoordinatedWrite.Restore write =
+                new CoordinatedWrite.Restore(
+                        restore.values(),
+                        restore.mapExpiresAtMillis(),
+                        Objects.requireNonNullElse(request.context(), CausalContext.EMPTY),
+                        coordinator.prunedEntries().forKey(request.key()),
+                        writtenAtMillis,
+                        quorum.maxReplicaCount(),
+                        shard.clusterClock().millis());
+        newWriteOperation().start(write, Siblings.NONE);
     }
 
     private MapWrite toWrite(MapUpdate update, Siblings readSiblings) {

@@ -33,7 +33,7 @@ sealed interface WritePayload {
             return new Patch(store.record(), store.patch());
         }
         SiblingsDelta delta =
-                metadata.supports(ClusterVersion.V0_3)
+                metadata.supports(ClusterVersion.V0_3) && !(action instanceof KeyWrite.Restore)
                         ? SiblingsDelta.of(
                                 store.record().siblings(),
                                 sibling ->

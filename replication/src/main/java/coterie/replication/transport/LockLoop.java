@@ -15,6 +15,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /** The event loop that executes a node's lock requests. Requests may come from any thread. */
@@ -23,9 +24,9 @@ public final class LockLoop {
     private final EventLoop loop;
     private final Locks locks;
 
-    public LockLoop(Vertx vertx, StrongKeys keys) {
+    public LockLoop(Vertx vertx, StrongKeys keys, LongSupplier fencingFloor) {
         this.loop = ((VertxInternal) vertx).createEventLoopContext().nettyEventLoop();
-        this.locks = new Locks(new Port(loop, keys));
+        this.locks = new Locks(new Port(loop, keys, fencingFloor));
     }
 
     /** See {@link Locks#request}. Both callbacks run on the event loop. */
@@ -41,11 +42,18 @@ public final class LockLoop {
 
         private final EventLoop loop;
         private final StrongKeys keys;
+        private final LongSupplier fencingFloor;
         private final RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
 
-        Port(EventLoop loop, StrongKeys keys) {
+        Port(EventLoop loop, StrongKeys keys, LongSupplier fencingFloor) {
             this.loop = loop;
             this.keys = keys;
+            this.fencingFloor = fencingFloor;
+        }
+
+        @Override
+        public long fencingFloor() {
+            return fencingFloor.getAsLong();
         }
 
         /**

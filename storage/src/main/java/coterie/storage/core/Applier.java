@@ -315,6 +315,7 @@ final class Applier {
     private static boolean issuesDots(Update update) {
         return update instanceof CoordinatedWrite
                 || update instanceof MapWrite
+                || update instanceof CoordinatedWrite.Restore
                 || update instanceof Merge.Touch
                 || update instanceof FoldCounters;
     }

@@ -139,6 +139,9 @@ public record ClusterMetadata(
             case Command.SetStrongCopies set ->
                     with(membership, strong.withReplicaCount(set.copies()));
             case Command.AcceptLoss accept -> acceptLoss(accept.at());
+            case Command.RaiseFencingFloor raise ->
+                    upgradedTo(ClusterVersion.V0_5)
+                            .with(membership, strong.withFencingFloorAtLeast(raise.floor()));
             case Command.AddCredential add -> addCredential(add.credential());
             case Command.RevokeCredential revoke -> revokeCredential(revoke.name());
         };

@@ -211,6 +211,12 @@ public sealed interface Command {
      */
     record AcceptLoss(Epoch at) implements Command {}
 
+    /**
+     * Makes all locks issue fencing tokens above the floor. It requires {@link
+     * ClusterVersion#V0_5}.
+     */
+    record RaiseFencingFloor(long floor) implements Command {}
+
     /** Adds a credential. The first one turns on access control. */
     record AddCredential(Credential credential) implements Command {}
 

@@ -53,6 +53,9 @@ public final class MetadataCodec {
     /** Adds the id of the emptiness check to each bucket that has an earlier n. */
     private static final int STATE_FORMAT_WITH_EMPTINESS_CHECK = 7;
 
+    /** The same format adds the fencing floor after the strong key metadata. */
+    private static final int STATE_FORMAT_WITH_FENCING_FLOOR = 7;
+
     public static final int COMMAND_FORMAT = 1;
 
     private static final int BEGIN = 1;
@@ -80,6 +83,7 @@ public final class MetadataCodec {
     private static final int PATCH_BUCKET = 23;
     private static final int BEGIN_EMPTINESS_CHECK = 24;
     private static final int CLEAR_EARLIER_N = 25;
+    private static final int RAISE_FENCING_FLOOR = 26;
 
     /**
      * A symbolic replica count, such as "quorum", is encoded as {@link #FIRST_SYMBOLIC_COUNT} plus
@@ -149,6 +153,9 @@ public final class MetadataCodec {
         if (format >= STATE_FORMAT_WITH_STRONG_KEYS) {
             StrongKeyMetadataCodec.put(out, state.strong());
         }
+        if (format >= STATE_FORMAT_WITH_FENCING_FLOOR) {
+            out.varint(state.strong().fencingFloor());
+        }
         if (format >= STATE_FORMAT_WITH_CREDENTIALS) {
             out.varint(state.credentials().size());
             state.credentials().values().forEach(credential -> credential.encode(out));
@@ -181,7 +188,11 @@ public final class MetadataCodec {
                             format < STATE_FORMAT_WITH_ID ? null : readClusterId(in),
                             format < STATE_FORMAT_WITH_STRONG_KEYS
                                     ? StrongKeyMetadata.NONE
-                                    : StrongKeyMetadataCodec.read(in),
+                                    : StrongKeyMetadataCodec.read(in)
+                                            .withFencingFloorAtLeast(
+                                                    format < STATE_FORMAT_WITH_FENCING_FLOOR
+                                                            ? 0
+                                                            : in.varint()),
                             readCredentials(in, format),
                             format < STATE_FORMAT_WITH_LEASE
                                     ? LeaseMetadata.DEFAULT
@@ -296,6 +307,10 @@ public final class MetadataCodec {
                 out.u8(ACCEPT_LOSS);
                 MembershipCodec.put(out, accept.at());
             }
+            case Command.RaiseFencingFloor raise -> {
+                out.u8(RAISE_FENCING_FLOOR);
+                out.varint(raise.floor());
+            }
             case Command.AddCredential add -> {
                 out.u8(ADD_CREDENTIAL);
                 add.credential().encode(out);
@@ -367,6 +382,7 @@ public final class MetadataCodec {
             case SET_DISK -> new Command.SetDisk(new NodeId(in.text()), in.u64());
             case SET_STRONG_REPLICA_COUNT -> new Command.SetStrongCopies(in.u8());
             case ACCEPT_LOSS -> new Command.AcceptLoss(MembershipCodec.readEpoch(in));
+            case RAISE_FENCING_FLOOR -> new Command.RaiseFencingFloor(in.varint());
             case ADD_CREDENTIAL -> new Command.AddCredential(Credential.decode(in));
             case REVOKE_CREDENTIAL -> new Command.RevokeCredential(in.text());
             default -> throw new MalformedException("command " + kind + " is unknown");

@@ -19,14 +19,18 @@ import org.jspecify.annotations.Nullable;
  * @param disks the registered disks; members register them after the first client request for a
  *     strong key
  * @param lossAcceptedAt the epoch that began when an operator last accepted a loss, or null
+ * @param fencingFloor locks issue only fencing tokens above this; a restore raises it
  */
 public record StrongKeyMetadata(
-        int replicaCount, SortedMap<NodeId, RegisteredDisk> disks, @Nullable Epoch lossAcceptedAt) {
+        int replicaCount,
+        SortedMap<NodeId, RegisteredDisk> disks,
+        @Nullable Epoch lossAcceptedAt,
+        long fencingFloor) {
 
     public static final int DEFAULT_REPLICA_COUNT = 3;
 
     /** The initial value, before any command about strong keys. */
-    static final StrongKeyMetadata NONE = new StrongKeyMetadata(0, new TreeMap<>(), null);
+    static final StrongKeyMetadata NONE = new StrongKeyMetadata(0, new TreeMap<>(), null, 0);
 
     public StrongKeyMetadata {
         disks = Collections.unmodifiableSortedMap(new TreeMap<>(disks));
@@ -45,18 +49,23 @@ public record StrongKeyMetadata(
     StrongKeyMetadata withReplicaCount(int proposedCount) {
         return hasReplicaCount()
                 ? this
-                : new StrongKeyMetadata(proposedCount, disks, lossAcceptedAt);
+                : new StrongKeyMetadata(proposedCount, disks, lossAcceptedAt, fencingFloor);
     }
 
     StrongKeyMetadata withDisk(NodeId member, RegisteredDisk disk) {
         SortedMap<NodeId, RegisteredDisk> changed = new TreeMap<>(disks);
         changed.put(member, disk);
-        return new StrongKeyMetadata(replicaCount, changed, lossAcceptedAt)
+        return new StrongKeyMetadata(replicaCount, changed, lossAcceptedAt, fencingFloor)
                 .withReplicaCount(DEFAULT_REPLICA_COUNT);
     }
 
     StrongKeyMetadata withLossAcceptedAt(Epoch epoch) {
-        return new StrongKeyMetadata(replicaCount, disks, epoch);
+        return new StrongKeyMetadata(replicaCount, disks, epoch, fencingFloor);
+    }
+
+    StrongKeyMetadata withFencingFloorAtLeast(long floor) {
+        return new StrongKeyMetadata(
+                replicaCount, disks, lossAcceptedAt, Math.max(fencingFloor, floor));
     }
 
     /**
@@ -91,7 +100,7 @@ public record StrongKeyMetadata(
                         disk.id(),
                         disk.replacedAt(),
                         primarySince.getOrDefault(member, new TreeMap<>())));
-        return new StrongKeyMetadata(replicaCount, remainingDisks, lossAcceptedAt);
+        return new StrongKeyMetadata(replicaCount, remainingDisks, lossAcceptedAt, fencingFloor);
     }
 
     private List<NodeId> primaries(Topology topology, PartitionId partition) {

@@ -52,7 +52,7 @@ final class StrongKeyMetadataCodec {
                     new NodeId(in.text()),
                     new RegisteredDisk(in.u64(), readEpoch(in), readPrimarySince(in)));
         }
-        return new StrongKeyMetadata(replicaCount, disks, lossAcceptedAt);
+        return new StrongKeyMetadata(replicaCount, disks, lossAcceptedAt, 0);
     }
 
     private static SortedMap<PartitionId, Epoch> readPrimarySince(Input in)

@@ -1,5 +1,6 @@
 package coterie.replication.strong.lock;
 
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -7,8 +8,9 @@ import org.jspecify.annotations.Nullable;
  * I/O.
  *
  * @param id lets the request recognise its own write across retries
+ * @param fencingFloor a new fencing token must exceed this
  */
-record LockAttempt(LockRequest request, long id) {
+record LockAttempt(LockRequest request, long id, LongSupplier fencingFloor) {
 
     /** The next action of a lock request. */
     sealed interface Step {
@@ -46,7 +48,7 @@ record LockAttempt(LockRequest request, long id) {
         if (state != null && state.isHeld() && !isExpired) {
             return new Step.Respond(new LockOutcome.Locked(state.owner()));
         }
-        long token = state == null ? 1 : state.token() + 1;
+        long token = Math.max(fencingFloor.getAsLong(), state == null ? 0 : state.token()) + 1;
         return new Step.Write(new LockState(token, true, acquire.owner(), acquire.ttl(), id));
     }
 

@@ -21,4 +21,9 @@ public interface LockPort {
 
     /** Reads or changes a strong key; see {@link coterie.replication.api.StrongKeys#execute}. */
     void execute(StrongRequest request, Consumer<StrongOutcome> listener);
+
+    /** New fencing tokens must exceed this; see {@link FencingFloor}. */
+    default long fencingFloor() {
+        return 0;
+    }
 }

@@ -80,7 +80,7 @@ public final class Locks {
                 long timeoutNanos,
                 BooleanSupplier isClientConnected,
                 Consumer<LockOutcome> listener) {
-            this.attempt = new LockAttempt(request, port.random().nextLong());
+            this.attempt = new LockAttempt(request, port.random().nextLong(), port::fencingFloor);
             this.timeoutNanos = timeoutNanos;
             this.isClientConnected = isClientConnected;
             this.listener = listener;

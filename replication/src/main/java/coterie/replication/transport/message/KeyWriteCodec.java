@@ -10,6 +10,8 @@ import coterie.storage.map.MapUpdateCodec;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Encodes and decodes the action of a forwarded write, in the layout of a value. */
 final class KeyWriteCodec {
@@ -18,6 +20,8 @@ final class KeyWriteCodec {
     private static final String MAP_UPDATE_TYPE = "\0update";
 
     private static final String TOUCH_TYPE = "\0touch";
+
+    private static final String RESTORE_TYPE = "\0restore";
 
     private KeyWriteCodec() {}
 
@@ -33,6 +37,8 @@ final class KeyWriteCodec {
                         VersionCodec.encode(bytes, siblings);
                         yield new Content(TOUCH_TYPE, bytes.toBytes());
                     }
+                    case KeyWrite.Restore restore ->
+                            new Content(RESTORE_TYPE, encodeRestore(restore));
                     case KeyWrite.Touch _ ->
                             throw new IllegalArgumentException(
                                     "a touch is forwarded only after its read");
@@ -41,6 +47,9 @@ final class KeyWriteCodec {
 
     static KeyWrite decode(Input in) throws MalformedException {
         Value value = VersionCodec.decodeValue(in);
+        if (value instanceof Content content && content.contentType().equals(RESTORE_TYPE)) {
+            return decodeRestore(new Input(content.bytes()));
+        }
         if (value instanceof Content content && content.contentType().equals(TOUCH_TYPE)) {
             return new KeyWrite.StoreTouched(
                     VersionCodec.decodeSiblings(new Input(content.bytes())));
@@ -48,5 +57,25 @@ final class KeyWriteCodec {
         return value instanceof Content content && content.contentType().equals(MAP_UPDATE_TYPE)
                 ? new KeyWrite.UpdateMap(MapUpdateCodec.decode(content.bytes()))
                 : new KeyWrite.Store(value);
+    }
+
+    private static byte[] encodeRestore(KeyWrite.Restore restore) {
+        Output out = new Output();
+        out.u64(restore.mapExpiresAtMillis());
+        out.varint(restore.values().size());
+        restore.values().forEach(value -> VersionCodec.encode(out, value));
+        return out.toBytes();
+    }
+
+    private static KeyWrite decodeRestore(Input in) throws MalformedException {
+        long mapExpiresAtMillis = in.u64();
+        List<Value> values = new ArrayList<>();
+        for (int remaining = in.count(1); remaining > 0; remaining--) {
+            values.add(VersionCodec.decodeValue(in));
+        }
+        if (values.isEmpty()) {
+            throw new MalformedException("a restore has no values");
+        }
+        return new KeyWrite.Restore(values, mapExpiresAtMillis);
     }
 }
