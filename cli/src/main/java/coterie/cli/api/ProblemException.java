@@ -65,10 +65,11 @@ public final class ProblemException extends RuntimeException {
         return expected.equals(code);
     }
 
-    /** Whether the DynamoDB API is unavailable until the cluster's upgrade is final. */
+    /** Whether a feature is unavailable until the cluster's upgrade is final. */
     public boolean isUpgradePending() {
         // A node of version 0.3.0 lacks the upgradePending field, so its message is checked too.
         return document.path("upgradePending").asBoolean()
+                || (hasCode("not-ready") && document.path("detail").asText().contains("upgrade"))
                 || document.path("message").asText().contains("once the upgrade is final");
     }
 

@@ -1,5 +1,7 @@
 package coterie.cli.api;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
@@ -8,7 +10,15 @@ import java.io.IOException;
 /** Parses response bodies. A command that parses none avoids the start-up cost of the mapper. */
 public final class ResponseJson {
 
-    private static final JsonMapper MAPPER = JsonMapper.builder().build();
+    /** An attribute's name may be longer than Jackson allows by default. */
+    private static final JsonMapper MAPPER =
+            new JsonMapper(
+                    JsonFactory.builder()
+                            .streamReadConstraints(
+                                    StreamReadConstraints.builder()
+                                            .maxNameLength(Integer.MAX_VALUE)
+                                            .build())
+                            .build());
 
     private ResponseJson() {}
 

@@ -2,6 +2,9 @@ package coterie.cli.backup;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.Credential;
+import coterie.replication.membership.metadata.Grant;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -18,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param missingMembers the members that did not take part
  * @param buckets the properties of the buckets that have their own, as in {@code export.json}
  * @param tables the DynamoDB tables, by name
+ * @param safeguards null in a backup of 0.4.0
  */
 record BackupManifest(
         int format,
@@ -27,10 +31,46 @@ record BackupManifest(
         List<String> missingMembers,
         SortedMap<String, JsonNode> buckets,
         SortedMap<String, TableDefinition> tables,
-        List<StoredFile> files) {
+        List<StoredFile> files,
+        @Nullable Safeguards safeguards) {
 
     static final String NAME = "backup.json";
     static final int FORMAT = 1;
+
+    BackupManifest(
+            int format,
+            String id,
+            String cluster,
+            String takenAt,
+            List<String> missingMembers,
+            SortedMap<String, JsonNode> buckets,
+            SortedMap<String, TableDefinition> tables,
+            List<StoredFile> files) {
+        this(format, id, cluster, takenAt, missingMembers, buckets, tables, files, null);
+    }
+
+    /** What protects the data from callers without a role, and from former holders of locks. */
+    record Safeguards(List<Token> tokens, long fencingFloor) {
+        Safeguards {
+            tokens = List.copyOf(tokens);
+        }
+
+        static Safeguards of(ClusterMetadata metadata) {
+            return new Safeguards(
+                    metadata.credentials().values().stream().map(Token::of).toList(),
+                    metadata.strong().fencingFloor());
+        }
+    }
+
+    /** A credential, with only the hash of its secret. */
+    record Token(String name, String hash, List<String> roles) {
+        static Token of(Credential credential) {
+            return new Token(
+                    credential.name(),
+                    credential.hash(),
+                    credential.grants().stream().map(Grant::toString).toList());
+        }
+    }
 
     /**
      * Reads the manifest of a complete backup.

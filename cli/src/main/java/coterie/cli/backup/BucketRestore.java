@@ -49,19 +49,22 @@ final class BucketRestore implements RestoreTarget {
     private final TargetCluster cluster;
     private final ApiClient api;
     private final RestoreSelection.Entry entry;
-    private final JsonNode properties;
     private final SavedProgress saved;
+    private final boolean addsOnlyMissing;
+    private JsonNode properties;
 
     BucketRestore(
             TargetCluster cluster,
             BackupManifest manifest,
             RestoreSelection.Entry entry,
-            SavedProgress saved) {
+            SavedProgress saved,
+            boolean addsOnlyMissing) {
         this.cluster = cluster;
         this.api = cluster.api();
         this.entry = entry;
         this.properties = propertiesOf(manifest, entry.source());
         this.saved = saved;
+        this.addsOnlyMissing = addsOnlyMissing;
     }
 
     /** Returns the bucket's properties in the form in which a node returns them. */
@@ -97,11 +100,18 @@ final class BucketRestore implements RestoreTarget {
     public List<String> findObstacles() {
         api.requireRole(Grant.Role.WRITE, List.of(entry.target()));
         List<String> obstacles = new ArrayList<>();
-        if (saved.get(STARTED) == null && !isEmpty()) {
+        if (!addsOnlyMissing && saved.get(STARTED) == null && !isEmpty()) {
             obstacles.add("it is not empty");
         }
         JsonNode current = api.bucketProperties(entry.target());
-        if (!current.equals(properties) && !current.equals(DEFAULT_PROPERTIES)) {
+        if (addsOnlyMissing
+                && !current.equals(properties)
+                && !(current.equals(DEFAULT_PROPERTIES) && isEmpty())) {
+            System.err.println(
+                    "coterie: warning: the %s keeps its properties; the backup has %s"
+                            .formatted(entry.title(), properties));
+            properties = current;
+        } else if (!current.equals(properties) && !current.equals(DEFAULT_PROPERTIES)) {
             obstacles.add("it has the properties " + current + " instead of " + properties);
         } else if (!current.equals(properties)) {
             api.requireRole(Grant.Role.ADMIN, List.of(entry.target()));
@@ -139,9 +149,17 @@ final class BucketRestore implements RestoreTarget {
     }
 
     @Override
+    public LeftOut leftOut() {
+        return LeftOut.read(saved, entry.files());
+    }
+
+    @Override
     public boolean hasFile(StoredFile file) {
         String marker = saved.get(file.name());
-        return marker != null && marker.equals(readMarker(file, marker.split(" ", 2)[0]));
+        // Any key may have been deleted since, so --only-missing checks them all.
+        return !addsOnlyMissing
+                && marker != null
+                && marker.equals(readMarker(file, marker.split(" ", 2)[0]));
     }
 
     /** Returns the key's path and ETag, or null if it has no value. */
@@ -169,7 +187,7 @@ final class BucketRestore implements RestoreTarget {
 
     @Override
     public long load(StoredFile file, InputStream in) throws IOException {
-        if (saved.get(STARTED) == null) {
+        if (!addsOnlyMissing && saved.get(STARTED) == null) {
             // Hours may have passed since the first check.
             if (!isEmpty()) {
                 throw new ProblemException("not-restored: the bucket is no longer empty");
@@ -181,12 +199,19 @@ final class BucketRestore implements RestoreTarget {
         BucketImport lines =
                 new BucketImport(
                         ImportedLine.Target.forRestore(
-                                api, space, entry.target(), cluster.headers(space), properties),
+                                api,
+                                space,
+                                entry.target(),
+                                cluster.headers(space),
+                                addsOnlyMissing
+                                        ? ImportedLine.OtherValue.KEEP
+                                        : ImportedLine.OtherValue.KEEP_UNLESS_PARTIAL),
                         null,
                         true,
                         outcomes);
         lines.storeAll(in, file.name());
         lines.requireNoFailure();
+        new LeftOut(outcomes.expired, outcomes.kept).save(saved, file);
         if (outcomes.markerLine != null && outcomes.isComplete(file)) {
             String marker = readMarker(file, space.path(entry.target(), outcomes.markerLine.key()));
             if (marker != null) {
@@ -200,6 +225,8 @@ final class BucketRestore implements RestoreTarget {
     private final class Outcomes implements BucketImport.Listener {
         private final KeySpacePath space;
         private long stored;
+        private long expired;
+        private long kept;
         private @Nullable ImportedLine markerLine;
 
         Outcomes(KeySpacePath space) {
@@ -213,14 +240,19 @@ final class BucketRestore implements RestoreTarget {
         @Override
         public synchronized void onDone(ImportedLine line, boolean wasWritten) {
             stored++;
+            expired += line.hasExpired() ? 1 : 0;
             if (markerLine == null || MARKER_ORDER.compare(line, markerLine) < 0) {
                 markerLine = line;
             }
-            if (line.hasMapBesideSiblings()) {
-                System.err.println(
-                        "coterie: warning: %s has a map beside other siblings; the map is now a"
-                                        .formatted(describe(line))
-                                + " plain value with the same content");
+        }
+
+        @Override
+        public synchronized void onKept(ImportedLine line) {
+            if (addsOnlyMissing) {
+                stored++;
+                kept++;
+            } else {
+                BucketImport.Listener.super.onKept(line);
             }
         }
 

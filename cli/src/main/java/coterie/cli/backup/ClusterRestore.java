@@ -43,12 +43,19 @@ final class ClusterRestore {
 
     private final List<String> incompleteFiles = new ArrayList<>();
 
+    /**
+     * @param addsOnlyMissing whether the targets may have data, which is kept
+     */
+    record Options(boolean addsOnlyMissing, boolean restoresTokens) {
+        static final Options DEFAULT = new Options(false, false);
+    }
+
     private interface Step<T> {
-        T run() throws IOException;
+        T run() throws IOException, InterruptedException;
     }
 
     private interface Action {
-        void run() throws IOException;
+        void run() throws IOException, InterruptedException;
     }
 
     ClusterRestore(
@@ -65,10 +72,11 @@ final class ClusterRestore {
     /**
      * @param work the parent of the restore's own directory
      */
-    void run(TargetCluster cluster, Path work) throws IOException, InterruptedException {
+    void run(TargetCluster cluster, Path work, Options options)
+            throws IOException, InterruptedException {
         try (RestoreDirectory directory =
                 new RestoreDirectory(work, manifest.id(), cluster.id(), selection)) {
-            plan(cluster, directory);
+            plan(cluster, directory, options.addsOnlyMissing());
             List<StoredFile> files = pending.values().stream().flatMap(List::stream).toList();
             int finished = selection.files().size() - files.size();
             if (finished > 0) {
@@ -83,21 +91,44 @@ final class ClusterRestore {
             } catch (ProblemException e) {
                 throw e.withSuffix("\nNothing was changed.");
             }
+            repeat(
+                    "access and fencing tokens",
+                    () -> new SafeguardRestore(cluster, manifest).run(options.restoresTokens()));
             prepare(cluster);
             load(directory, files.stream().mapToLong(StoredFile::bytes).sum());
-            System.out.println("restored " + selection.summary());
+            printSummary();
             directory.deleteProgress();
         }
     }
 
-    private void plan(TargetCluster cluster, RestoreDirectory directory) throws IOException {
+    private void printSummary() {
+        LeftOut keys = leftOut(false);
+        LeftOut items = leftOut(true);
+        LeftOut all = keys.plus(items);
+        if (all.total() > 0) {
+            System.err.println(
+                    "left out: %s expired since the backup, %s kept with another value"
+                            .formatted(all.expired(), all.kept()));
+        }
+        System.out.println("restored " + selection.summary(keys, items));
+    }
+
+    private LeftOut leftOut(boolean isTable) {
+        return pending.keySet().stream()
+                .filter(target -> target.entry().isTable() == isTable)
+                .map(RestoreTarget::leftOut)
+                .reduce(LeftOut.NONE, LeftOut::plus);
+    }
+
+    private void plan(TargetCluster cluster, RestoreDirectory directory, boolean addsOnlyMissing)
+            throws IOException {
         List<String> obstacles = new ArrayList<>();
         for (RestoreSelection.Entry entry : selection.entries()) {
             SavedProgress saved = new SavedProgress(directory.path(), "target-" + pending.size());
             RestoreTarget target =
                     entry.isTable()
-                            ? new TableRestore(cluster, manifest, entry, saved)
-                            : new BucketRestore(cluster, manifest, entry, saved);
+                            ? new TableRestore(cluster, manifest, entry, saved, addsOnlyMissing)
+                            : new BucketRestore(cluster, manifest, entry, saved, addsOnlyMissing);
             pending.put(target, entry.files());
             try {
                 target.findObstacles()
@@ -116,14 +147,15 @@ final class ClusterRestore {
             throw new ProblemException(
                     "not-restored: nothing was changed, because of these targets:\n  "
                             + String.join("\n  ", obstacles)
-                            + "\nTo restore beside existing data, use --as with --bucket or --table.");
+                            + "\nTo restore beside existing data, use --as with --bucket or --table."
+                            + "\nTo add to it, or to continue another machine's restore, use --only-missing.");
         }
     }
 
     private void prepare(TargetCluster cluster) throws IOException, InterruptedException {
         List<BucketRestore> withOwnN = new ArrayList<>();
         for (RestoreTarget target : pending.keySet()) {
-            repeat(target, target::prepare);
+            repeat(target.entry().title(), target::prepare);
             if (target instanceof BucketRestore bucket
                     && bucket.replicaCount() != BucketProperties.DEFAULT.n()) {
                 withOwnN.add(bucket);
@@ -162,7 +194,7 @@ final class ClusterRestore {
             }
             // An incomplete table stays without global indexes, so that it can be loaded again.
             if (isComplete) {
-                repeat(target, target::configure);
+                repeat(target.entry().title(), target::configure);
                 loaded.add(target);
             }
         }
@@ -196,7 +228,7 @@ final class ClusterRestore {
                         return target.load(file, in);
                     }
                 };
-        long stored = retry(target, load);
+        long stored = retry(target.entry().title(), load);
         if (stored != file.lines()) {
             incompleteFiles.add(
                     "the %s has %s of the %s lines of %s%s"
@@ -213,7 +245,7 @@ final class ClusterRestore {
     }
 
     private void awaitBackfill(RestoreTarget target) throws IOException, InterruptedException {
-        for (int poll = 0; !retry(target, target::isReady); poll++) {
+        for (int poll = 0; !retry(target.entry().title(), target::isReady); poll++) {
             if (poll == 0) {
                 System.err.println("waiting for the indexes of the " + target.entry().title());
             }
@@ -221,11 +253,10 @@ final class ClusterRestore {
         }
     }
 
-    private void repeat(RestoreTarget target, Action action)
-            throws IOException, InterruptedException {
+    private void repeat(String title, Action action) throws IOException, InterruptedException {
         var _ =
                 retry(
-                        target,
+                        title,
                         () -> {
                             action.run();
                             return true;
@@ -233,9 +264,8 @@ final class ClusterRestore {
     }
 
     /** A restore may take hours, so it outlasts overload and the restart of a node. */
-    private <T> T retry(RestoreTarget target, Step<T> step)
-            throws IOException, InterruptedException {
-        String subject = " (" + target.entry().title() + ")";
+    private <T> T retry(String title, Step<T> step) throws IOException, InterruptedException {
+        String subject = " (" + title + ")";
         for (int attempt = 1; ; attempt++) {
             try {
                 return step.run();

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -98,6 +99,9 @@ final class ManifestJson {
         byte[] fields = Arrays.copyOf(json, Math.max(0, json.length - TRAILER_BYTES));
         if (!Arrays.equals(json, withTrailer(fields))) {
             throw new IOException(name + " is truncated or altered: its checksum does not match");
+        }
+        if (tree instanceof ObjectNode object && !object.has("safeguards")) {
+            object.putNull("safeguards");
         }
         BackupManifest manifest = MAPPER.treeToValue(tree, BackupManifest.class);
         if (manifest.format() != BackupManifest.FORMAT || !isComplete(manifest)) {

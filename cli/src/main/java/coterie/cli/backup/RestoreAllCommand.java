@@ -23,8 +23,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Restores a backup of 'backup-all' into a running cluster.",
             "The cluster may have any size. Its buckets must be empty, and its tables must not"
-                    + " exist. Keep clients away until the command ends. After an interruption, run"
-                    + " it again to resume."
+                    + " exist, except with --only-missing. Keep clients away until the command ends."
+                    + " After an interruption, run it again to resume."
         },
         footer = "coterie restore-all /backups/monday --table orders --as orders-monday",
         mixinStandardHelpOptions = true)
@@ -67,6 +67,20 @@ public final class RestoreAllCommand implements Subcommand {
     private boolean allowsMissingMembers;
 
     @Option(
+            names = "--only-missing",
+            description =
+                    "add the keys and items that are missing, and keep all others; this also"
+                            + " continues a restore that another machine began")
+    private boolean addsOnlyMissing;
+
+    @Option(
+            names = "--tokens",
+            description =
+                    "first restore the access tokens and their roles; in a cluster without tokens,"
+                            + " run the command with an admin token of the backup")
+    private boolean restoresTokens;
+
+    @Option(
             names = "--work",
             paramLabel = "DIR",
             description =
@@ -98,7 +112,8 @@ public final class RestoreAllCommand implements Subcommand {
             new ClusterRestore(store, manifest, selection, ClusterRestore.BACKOFF)
                     .run(
                             TargetCluster.connect(client.memberClients(api), allowsMissingMembers),
-                            work == null ? RestoreDirectory.defaultParent(System.getenv()) : work);
+                            work == null ? RestoreDirectory.defaultParent(System.getenv()) : work,
+                            new ClusterRestore.Options(addsOnlyMissing, restoresTokens));
             return 0;
         }
     }

@@ -92,13 +92,17 @@ record RestoreSelection(String takenAt, List<Entry> entries) {
     }
 
     String summary() {
+        return summary(LeftOut.NONE, LeftOut.NONE);
+    }
+
+    String summary(LeftOut keys, LeftOut items) {
         long tables = entries.stream().filter(Entry::isTable).count();
         return "%s with %s, and %s with %s, as of %s"
                 .formatted(
                         count(entries.size() - tables, "bucket"),
-                        count(lineCount(false), "key"),
+                        count(lineCount(false) - keys.total(), "key"),
                         count(tables, "table"),
-                        count(lineCount(true), "item"),
+                        count(lineCount(true) - items.total(), "item"),
                         takenAt);
     }
 

@@ -23,9 +23,12 @@ interface RestoreTarget {
      * Stores the lines of a verified file, and prints those that are rejected. Saves the progress
      * if all were stored.
      *
-     * @return the number of lines that the target now has
+     * @return the number of lines that were not rejected
      */
     long load(StoredFile file, InputStream in) throws IOException;
+
+    /** Counts over all files that have been loaded. */
+    LeftOut leftOut();
 
     /** Applies the settings that must follow the data. */
     default void configure() {}

@@ -1,5 +1,7 @@
 package coterie.cli.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -14,21 +16,22 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Restores a table. Global indexes are added after the items, because an index would reject older
  * items whose attribute has another type.
  *
- * <p>The saved progress applies only to the table with the saved id. A temporary tag identifies the
- * table if the command is killed between creating it and saving the id.
+ * <p>The saved progress applies only to the table with the saved id. A tag marks the table until it
+ * is configured, so that any machine can tell it from a table in use.
  */
 final class TableRestore implements RestoreTarget {
 
     private static final String TAG = "coterie:restore";
 
-    /** The names of saved values. Those of the finished files are the files' names. */
-    private static final String TAG_VALUE = ":tag";
+    private static final int MAX_TAGS = 50;
 
+    /** The name of a saved value. Those of the finished files are the files' names. */
     private static final String TABLE_ID = ":id";
 
     private final DynamoClient client;
@@ -36,18 +39,31 @@ final class TableRestore implements RestoreTarget {
     private final TableDefinition definition;
     private final TableRequests requests;
     private final SavedProgress saved;
+    private final boolean addsOnlyMissing;
+    private final String tagValue;
     private boolean isResumed;
+
+    /** Whether this run found the table, and must not overwrite its items. */
+    private boolean keepsItems;
+
+    /** Whether the table is not from an unfinished restore, so that its settings stay. */
+    private boolean keepsSettings;
 
     TableRestore(
             TargetCluster cluster,
             BackupManifest manifest,
             RestoreSelection.Entry entry,
-            SavedProgress saved) {
+            SavedProgress saved,
+            boolean addsOnlyMissing) {
         this.client = new DynamoClient(cluster.api());
         this.entry = entry;
         this.definition = Objects.requireNonNull(manifest.tables().get(entry.source()));
         this.requests = new TableRequests(entry.target(), definition);
         this.saved = saved;
+        this.tagValue =
+                UUID.nameUUIDFromBytes((manifest.id() + " " + entry.source()).getBytes(UTF_8))
+                        .toString();
+        this.addsOnlyMissing = addsOnlyMissing;
     }
 
     @Override
@@ -64,7 +80,17 @@ final class TableRestore implements RestoreTarget {
             return List.of("it is still being deleted");
         }
         isResumed = hasSavedId(table);
-        return table.isMissingNode() || isOwn(table) ? List.of() : List.of("it already exists");
+        if (table.isMissingNode()) {
+            return List.of();
+        }
+        keepsItems = addsOnlyMissing || !isResumed;
+        keepsSettings = !isOwn(table);
+        if (keepsSettings && !addsOnlyMissing) {
+            return List.of("it already exists");
+        }
+        return table.path("KeySchema").equals(definition.description().path("KeySchema"))
+                ? List.of()
+                : List.of("it has another key schema: " + table.path("KeySchema"));
     }
 
     private JsonNode describe() {
@@ -90,7 +116,7 @@ final class TableRestore implements RestoreTarget {
         return hasSavedId(table)
                 || client.call("ListTagsOfResource", resource(table))
                         .findValuesAsText("Value")
-                        .contains(saved.get(TAG_VALUE));
+                        .contains(tagValue);
     }
 
     private static ObjectNode resource(JsonNode table) {
@@ -98,28 +124,38 @@ final class TableRestore implements RestoreTarget {
     }
 
     @Override
+    public LeftOut leftOut() {
+        return LeftOut.read(saved, entry.files());
+    }
+
+    @Override
     public boolean hasFile(StoredFile file) {
-        return isResumed && saved.get(file.name()) != null;
+        return isResumed && !addsOnlyMissing && saved.get(file.name()) != null;
     }
 
     @Override
     public void prepare() throws IOException {
+        if (keepsSettings) {
+            return;
+        }
         JsonNode table = describeIfExists();
         if (isResumed && !hasSavedId(table)) {
             throw new ProblemException("not-restored: the table has just been deleted");
         }
         if (table.isMissingNode()) {
-            // An earlier request with the saved tag may still take effect.
-            String tag =
-                    Objects.requireNonNullElse(saved.get(TAG_VALUE), UUID.randomUUID().toString());
-            saved.reset(TAG_VALUE, tag);
+
             ObjectNode request = requests.create();
-            request.putArray("Tags").addObject().put("Key", TAG).put("Value", tag);
+            request.putArray("Tags").addObject().put("Key", TAG).put("Value", tagValue);
             table = client.call("CreateTable", request).path("TableDescription");
         } else if (!isOwn(table)) {
             throw new ProblemException("not-restored: another client has just created the table");
         }
-        saved.put(TABLE_ID, table.path("TableId").asText());
+        if (!hasSavedId(table)) {
+            saved.reset(TABLE_ID, table.path("TableId").asText());
+        }
+    }
+
+    private void removeTag(JsonNode table) {
         ObjectNode untag = resource(table);
         untag.putArray("TagKeys").add(TAG);
         client.call("UntagResource", untag);
@@ -129,7 +165,19 @@ final class TableRestore implements RestoreTarget {
     public long load(StoredFile file, InputStream in) throws IOException {
         try (TableImport items =
                 new TableImport(client, entry.target(), true, TableImport.BACKOFF, _ -> {})) {
+            ItemRestore outcomes =
+                    new ItemRestore(
+                            client,
+                            requests,
+                            keepsSettings
+                                    ? currentTimeToLiveAttribute()
+                                    : definition.timeToLiveAttribute());
+            items.onStored(outcomes::countIfExpired);
+            if (keepsItems) {
+                items.writeEachWith(outcomes::addIfMissing);
+            }
             items.importItems(in);
+            outcomes.leftOut().save(saved, file);
             if (items.storedCount() == file.lines()) {
                 saved.put(file.name(), "");
             }
@@ -139,6 +187,9 @@ final class TableRestore implements RestoreTarget {
 
     @Override
     public void configure() {
+        if (keepsSettings) {
+            return;
+        }
         JsonNode table = describe();
         if (!hasSavedId(table)) {
             throw new ProblemException("not-restored: another client has replaced the table");
@@ -152,6 +203,14 @@ final class TableRestore implements RestoreTarget {
                 client.call("UpdateTable", requests.addIndex(index));
             }
         }
+
+        requests.options().forEach(this::setOption);
+        if (definition.description().path("DeletionProtectionEnabled").asBoolean()) {
+            client.call("UpdateTable", requests.request().put("DeletionProtectionEnabled", true));
+        }
+        if (definition.tags().size() >= MAX_TAGS) {
+            removeTag(table);
+        }
         if (!definition.tags().isEmpty()) {
             ObjectNode request = resource(table);
             definition
@@ -163,18 +222,18 @@ final class TableRestore implements RestoreTarget {
                                     .set("Value", value));
             client.call("TagResource", request);
         }
-        requests.options().forEach(this::setOption);
-        if (definition.description().path("DeletionProtectionEnabled").asBoolean()) {
-            client.call("UpdateTable", requests.request().put("DeletionProtectionEnabled", true));
-        }
+        removeTag(table);
+    }
+
+    private @Nullable String currentTimeToLiveAttribute() {
+        return client.call("DescribeTimeToLive", requests.request())
+                .findPath("AttributeName")
+                .textValue();
     }
 
     private void enableTimeToLive() {
         String attribute = definition.timeToLiveAttribute();
-        if (attribute != null
-                && !client.call("DescribeTimeToLive", requests.request())
-                        .findValuesAsText("AttributeName")
-                        .contains(attribute)) {
+        if (attribute != null && !attribute.equals(currentTimeToLiveAttribute())) {
             ObjectNode request = requests.request();
             request.putObject("TimeToLiveSpecification")
                     .put("Enabled", true)

@@ -57,12 +57,22 @@ public final class ExportLine {
      *
      * @param writtenAt the write time in ISO 8601, which sorts chronologically; empty if unknown
      * @param expiry a time in ISO 8601, {@link #NEVER}, or empty for the bucket's default
+     * @param isPlain whether it is known to be no map, whatever its content type
      */
     @SuppressWarnings("ArrayRecordComponent") // equals is never called
     public record ImportValue(
-            String contentType, byte @Nullable [] bytes, String writtenAt, String expiry) {
+            String contentType,
+            byte @Nullable [] bytes,
+            String writtenAt,
+            String expiry,
+            boolean isPlain) {
         /** The time to live of a value that does not expire. */
         static final String NEVER = "none";
+
+        public ImportValue(
+                String contentType, byte @Nullable [] bytes, String writtenAt, String expiry) {
+            this(contentType, bytes, writtenAt, expiry, false);
+        }
 
         public boolean expires() {
             return !expiry.isEmpty() && !expiry.equals(NEVER);
@@ -224,6 +234,7 @@ public final class ExportLine {
         byte[] bytes = null;
         String text = null;
         boolean deleted = false;
+        boolean isPlain = false;
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String name = parser.currentName();
             JsonToken value = parser.nextToken();
@@ -232,6 +243,7 @@ public final class ExportLine {
                 case "writtenAt" -> writtenAt = parser.getText();
                 case "expiresAt" -> expiry = parser.getText();
                 case "deleted" -> deleted = value == JsonToken.VALUE_TRUE;
+                case "plain" -> isPlain = value == JsonToken.VALUE_TRUE;
                 case "text" -> text = parser.getText();
                 case "base64" -> bytes = base64(parser);
                 case "json" -> bytes = EmbeddedValue.readJson(parser, document, keepsWhitespace);
@@ -244,7 +256,7 @@ public final class ExportLine {
         if (bytes == null && !deleted) {
             throw new IOException("a sibling has none of json, text, base64 and deleted");
         }
-        return new ImportValue(contentType, deleted ? null : bytes, writtenAt, expiry);
+        return new ImportValue(contentType, deleted ? null : bytes, writtenAt, expiry, isPlain);
     }
 
     private static byte[] base64(JsonParser parser) throws IOException {

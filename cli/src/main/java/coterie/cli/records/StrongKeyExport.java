@@ -1,6 +1,9 @@
 package coterie.cli.records;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import coterie.cli.api.ApiClient;
+import coterie.http.edge.PercentEncoding;
 import coterie.http.keys.ObjectDocument;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
@@ -39,6 +42,9 @@ public final class StrongKeyExport {
     }
 
     private static String contentType(ApiClient.ApiResponse response) {
-        return String.valueOf(response.contentType());
+        String exact = response.header("Coterie-Content-Type");
+        return exact == null
+                ? String.valueOf(response.contentType())
+                : new String(PercentEncoding.decode(exact), UTF_8);
     }
 }

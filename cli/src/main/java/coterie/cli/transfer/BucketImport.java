@@ -25,6 +25,11 @@ public final class BucketImport {
          * @param line null if the record could not be parsed
          */
         void onRejected(@Nullable ImportedLine line, String reason);
+
+        /** Reports a key in which a restore has found another value. */
+        default void onKept(ImportedLine line) {
+            onRejected(line, "conflict: the key has another value, which was kept");
+        }
     }
 
     private final ImportedLine.Target target;
@@ -203,6 +208,7 @@ public final class BucketImport {
         public void onFailure(LineWriters.PendingLine pending, RuntimeException cause) {
             long number = pending.line().lineNumber();
             switch (cause) {
+                case ImportedLine.ValueKeptException _ -> listener.onKept(pending.line());
                 case ProblemException e ->
                         onRejectedLine(pending.recordIndex(), pending.line(), e.atLine(number), "");
                 case UnreachableException e ->

@@ -8,11 +8,7 @@ import coterie.cli.options.ClientOptions;
 import coterie.cli.options.ExpiryOptions;
 import coterie.cli.records.ExportLine;
 import coterie.cli.records.StrongKeyExport;
-import coterie.http.edge.PercentEncoding;
-import coterie.http.keys.EmbeddedValue;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -35,13 +31,27 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
     private static final int MAX_MERGE_ATTEMPTS = 12;
     private static final long FIRST_MERGE_PAUSE_NANOS = 5_000_000;
 
+    /** What happens to a key that has another value than its line. */
+    public enum OtherValue {
+        REPLACE,
+        /** It is kept, unless an interrupted write of the line may have left it. */
+        KEEP_UNLESS_PARTIAL,
+        KEEP
+    }
+
+    /** Ends the import of a line whose key keeps another value. */
+    static final class ValueKeptException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+    }
+
     /**
      * The bucket into which lines are imported.
      *
      * @param readHeaders the headers of each read
      * @param writeHeaders the headers of each write
-     * @param isRestore whether a key that has another value is rejected instead of overwritten
+     * @param otherValue what happens to a key that has another value
      * @param properties the bucket's properties, once a line has needed them
+     * @param wholeKeys writes what ordinary requests cannot
      */
     public record Target(
             ApiClient client,
@@ -49,8 +59,9 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
             String bucket,
             Map<String, String> readHeaders,
             Map<String, String> writeHeaders,
-            boolean isRestore,
-            AtomicReference<@Nullable JsonNode> properties) {
+            OtherValue otherValue,
+            AtomicReference<@Nullable JsonNode> properties,
+            WholeKeyImport wholeKeys) {
 
         public Target {
             // The siblings of a line must not replace each other, whatever the bucket's default.
@@ -64,7 +75,15 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
                 String bucket,
                 Map<String, String> readHeaders,
                 Map<String, String> writeHeaders) {
-            this(client, space, bucket, readHeaders, writeHeaders, false, new AtomicReference<>());
+            this(
+                    client,
+                    space,
+                    bucket,
+                    readHeaders,
+                    writeHeaders,
+                    OtherValue.REPLACE,
+                    new AtomicReference<>(),
+                    new WholeKeyImport());
         }
 
         /** Returns a target in which no value is overwritten. */
@@ -73,7 +92,7 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
                 KeySpacePath space,
                 String bucket,
                 Map<String, String> headers,
-                JsonNode properties) {
+                OtherValue otherValue) {
             Map<String, String> writeHeaders = new LinkedHashMap<>(headers);
             if (space == KeySpacePath.STRONG) {
                 writeHeaders.put("If-None-Match", "*");
@@ -84,8 +103,13 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
                     bucket,
                     headers,
                     writeHeaders,
-                    true,
-                    new AtomicReference<>(properties));
+                    otherValue,
+                    new AtomicReference<>(),
+                    new WholeKeyImport());
+        }
+
+        boolean isRestore() {
+            return otherValue != OtherValue.REPLACE;
         }
 
         /**
@@ -171,14 +195,6 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
             throw new ProblemException(
                     "bad-line: there are " + siblings.size() + " values, but a strong key has one");
         }
-        if (space == KeySpacePath.ORDINARY && siblings.size() == 1 && hasMap()) {
-            var _ = new MapImport(siblings.getFirst());
-        }
-    }
-
-    /** Whether a map and a plain value were written to the key concurrently. */
-    public boolean hasMapBesideSiblings() {
-        return hasMap() && siblings.size() > 1;
     }
 
     int keyHash() {
@@ -207,41 +223,103 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
         if (target.space() == KeySpacePath.STRONG) {
             return storeStrong(target, path);
         }
-        ApiClient.ApiResponse current = target.read(path, writeContexts.get(path));
-        if (target.isRestore() && hasMapBesideSiblings() && target.lastWriteWins()) {
-            throw new ProblemException(
-                    "bad-line: a last-write-wins bucket cannot be given a map beside other siblings");
+        ImportedLine line =
+                target.isRestore()
+                        ? new ImportedLine(
+                                lineNumber,
+                                key,
+                                siblings.stream().map(MapImport::plainUnlessValid).toList())
+                        : this;
+        try {
+            return line.storeOrdinary(target, path, writeContexts, null);
+        } catch (ProblemException e) {
+            if (!exceedsLimit(e)) {
+                throw e;
+            }
+            return line.storeOrdinary(target, path, writeContexts, e);
         }
+    }
+
+    /**
+     * The limits do apply to new data, whose lines name no expiry because they are not exported.
+     */
+    private boolean exceedsLimit(ProblemException problem) {
+        return isExported()
+                && (problem.hasCode("too-many-siblings") || problem.hasCode("value-too-large"));
+    }
+
+    boolean isExported() {
+        return !siblings.getFirst().expiry().isEmpty();
+    }
+
+    /**
+     * @param rejection why ordinary writes of this line have failed, or null
+     */
+    private boolean storeOrdinary(
+            Target target,
+            String path,
+            Map<String, String> writeContexts,
+            @Nullable ProblemException rejection) {
+        ApiClient.ApiResponse current = target.read(path, writeContexts.get(path));
         List<ExportLine.ImportValue> values = valuesFor(target);
         if (isAlreadyStored(target, current.status(), current.body(), values)) {
             return false;
         }
-        String replacedContext = current.context();
         List<ExportLine.ImportValue> existing =
                 current.status() == 404 ? List.of() : valuesOf(current.body());
+        if (target.otherValue() == OtherValue.KEEP && !existing.isEmpty() && rejection == null) {
+            throw new ValueKeptException();
+        }
         if (target.isRestore()) {
             requireNoOtherValue(existing);
-            // No request adds a map to plain siblings.
-            // A plain value of the map's type reads the same.
-            replace(target, path, existing, values, replacedContext, writeContexts);
-            mergeDuplicates(target, writeContexts);
-            return true;
         }
-        if (hasMapBesideSiblings()) {
-            throw new ProblemException(
-                    "bad-line: a map cannot be imported beside other siblings; keep only one of them");
+        String obstacle =
+                rejection == null
+                        ? WholeKeyImport.obstacle(values, existing)
+                        : rejection.getMessage();
+        if (obstacle != null && !isExported()) {
+            throw new ProblemException(obstacle + "; delete it before the import");
         }
+        if ((obstacle != null || isBetterWhole(target))
+                && target.wholeKeys().isAvailable(target, obstacle)) {
+            String context = WholeKeyImport.write(target, key, values, current.context());
+            if (context != null) {
+                writeContexts.put(path, context);
+            }
+        } else {
+            storeEach(target, path, existing, current.context(), writeContexts);
+        }
+        return true;
+    }
+
+    /**
+     * A restore must not leave a part of a key, which another machine would take for a client's.
+     */
+    private boolean isBetterWhole(Target target) {
+        return (isExported() && sizeBytes() > WholeKeyImport.LARGE_BYTES)
+                || (target.isRestore() && (siblings.size() > 1 || needsSeveralUpdates()));
+    }
+
+    private boolean needsSeveralUpdates() {
+        return siblings.size() == 1
+                && hasMap()
+                && new MapImport(siblings.getFirst()).needsSeveralUpdates();
+    }
+
+    private void storeEach(
+            Target target,
+            String path,
+            List<ExportLine.ImportValue> existing,
+            @Nullable String replacedContext,
+            Map<String, String> writeContexts) {
+        List<ExportLine.ImportValue> values = valuesFor(target);
         boolean isStoredValueMap = existing.stream().anyMatch(MapImport::isMap);
-        if (isStoredValueMap && existing.size() > 1) {
-            throw new ProblemException(
-                    "conflict: the key holds a map beside other siblings; delete it before the import");
-        }
         if (existing.isEmpty() || hasMap() == isStoredValueMap) {
             replace(target, path, existing, values, replacedContext, writeContexts);
             if (!hasMap()) {
                 mergeDuplicates(target, writeContexts);
             }
-            return true;
+            return;
         }
         // Changing between a map and a plain value requires a delete. If the write is then
         // rejected, restore the old values.
@@ -252,30 +330,22 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
             replace(target, path, List.of(), existing, deleteContext, writeContexts);
             throw rejection;
         }
-        return true;
     }
 
     /** Accepts what an interrupted {@link #store} of this line may have left. */
     private void requireNoOtherValue(List<ExportLine.ImportValue> existing) {
-        boolean mayHavePartialMap =
-                siblings.size() == 1
-                        && hasMap()
-                        && new MapImport(siblings.getFirst()).needsSeveralUpdates();
+
         for (ExportLine.ImportValue stored : existing) {
             if (stored.bytes() != null
                     && !hasValue(stored)
-                    && !(mayHavePartialMap && MapImport.isMap(stored))) {
-                throw otherValueError();
+                    && !(MapImport.isMap(stored) && needsSeveralUpdates())) {
+                throw new ValueKeptException();
             }
         }
     }
 
     private boolean hasValue(ExportLine.ImportValue stored) {
         return siblings.stream().anyMatch(value -> stored.isUnchangedByWriting(value, () -> false));
-    }
-
-    private static ProblemException otherValueError() {
-        return new ProblemException("conflict: the key has another value, which was kept");
     }
 
     /**
@@ -334,7 +404,7 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
     }
 
     /** Whether all of the line's values have expired by this machine's clock. */
-    boolean hasExpired() {
+    public boolean hasExpired() {
         return siblings.stream().anyMatch(ExportLine.ImportValue::hasExpired)
                 && siblings.stream().allMatch(value -> value.bytes() == null || value.hasExpired());
     }
@@ -353,14 +423,31 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
         if (readStrong(target, path).isUnchangedByWriting(value, target::hasTtl)) {
             return false;
         }
-        target.write(path, value, null);
+        writeStrong(target, path, value);
         return true;
+    }
+
+    private void writeStrong(Target target, String path, ExportLine.ImportValue value) {
+        String obstacle = WholeKeyImport.obstacle(value);
+        try {
+            boolean isLarge = isExported() && sizeBytes() > WholeKeyImport.LARGE_BYTES;
+            if (!(obstacle != null || isLarge)
+                    || !target.wholeKeys().isAvailable(target, obstacle)) {
+                target.write(path, value, null);
+                return;
+            }
+        } catch (ProblemException e) {
+            if (!exceedsLimit(e) || !target.wholeKeys().isAvailable(target, e.getMessage())) {
+                throw e;
+            }
+        }
+        WholeKeyImport.writeStrong(target, key, value);
     }
 
     /** The write is conditional, so only a key that exists has to be read. */
     private boolean createStrong(Target target, String path, ExportLine.ImportValue value) {
         try {
-            target.write(path, value, null);
+            writeStrong(target, path, value);
             return true;
         } catch (ProblemException e) {
             if (!e.hasCode("precondition-failed")) {
@@ -370,7 +457,7 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
         ExportLine.ImportValue stored = readStrong(target, path);
         boolean hasJustExpired = stored.bytes() == null && value.expires();
         if (!hasValue(stored) && !hasJustExpired) {
-            throw otherValueError();
+            throw new ValueKeptException();
         }
         return false;
     }
@@ -395,7 +482,7 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
      * one value, so the full list would never match, and every import would rewrite it.
      */
     private List<ExportLine.ImportValue> valuesFor(Target target) {
-        if (siblings.size() < 2 || !target.lastWriteWins()) {
+        if (siblings.size() < 2 || hasMap() || !target.lastWriteWins()) {
             return siblings;
         }
         ExportLine.ImportValue latest = siblings.getFirst();
@@ -437,72 +524,6 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
             return document == null ? List.of() : document.siblings();
         } catch (IOException e) {
             throw ProblemException.badResponse("the response is not an object document", e);
-        }
-    }
-
-    /** A line that is being parsed. */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record LineParser(byte[] bytes, long lineNumber) {
-
-        ImportedLine parsePlainObject(String keyField) {
-            String key;
-            try {
-                key = ExportLine.field(bytes, keyField);
-            } catch (IOException e) {
-                throw badLine("is not JSON", e);
-            }
-            if (key == null || key.isEmpty()) {
-                throw badLine("has no field '" + keyField + "' with a string or a number", null);
-            }
-            return new ImportedLine(
-                    lineNumber,
-                    bytesOf(key),
-                    List.of(
-                            new ExportLine.ImportValue(
-                                    "application/json", ExportLine.minify(bytes), "", "")));
-        }
-
-        private byte[] bytesOf(String key) {
-            try {
-                return EmbeddedValue.encodeText(key, StandardCharsets.UTF_8);
-            } catch (CharacterCodingException e) {
-                throw badLine("has an unpaired surrogate in its key", e);
-            }
-        }
-
-        ImportedLine parseDocument() {
-            ExportLine.Document document;
-            try {
-                document = ExportLine.read(bytes, false);
-            } catch (IOException e) {
-                throw badLine(String.valueOf(e.getMessage()), e);
-            }
-            if (document == null) {
-                throw badLine("is not an object document; for other objects use --key-field", null);
-            }
-            String key = document.key();
-            if (key == null) {
-                throw badLine("has no key", null);
-            }
-            if (document.siblings().isEmpty()) {
-                throw badLine("has an empty list of siblings", null);
-            }
-            bytesOf(key);
-            try {
-                return new ImportedLine(
-                        lineNumber, PercentEncoding.decode(key), document.siblings());
-            } catch (IllegalArgumentException e) {
-                throw badLine(String.valueOf(e.getMessage()), e);
-            }
-        }
-
-        private ProblemException badLine(String reason, @Nullable Exception cause) {
-            ProblemException problem =
-                    new ProblemException("bad-line: line " + lineNumber + " " + reason);
-            if (cause != null) {
-                problem.initCause(cause);
-            }
-            return problem;
         }
     }
 }

@@ -55,15 +55,21 @@ public final class MapImport {
     /** An expiring value that has only the content type of a map is a plain value. */
     static boolean isMap(ExportLine.ImportValue value) {
         return value.contentType().equals(MapDocument.CONTENT_TYPE)
+                && !value.isPlain()
                 && (!value.expires() || isValid(value));
     }
 
     private static boolean isValid(ExportLine.ImportValue map) {
-        try {
-            return !new MapImport(map).fields.isEmpty();
-        } catch (ProblemException _) {
-            return false;
-        }
+        byte[] json = map.bytes();
+        return json != null && MapDocument.isValid(json);
+    }
+
+    /** Backups of 0.4.0 do not mark the plain values that have the content type of a map. */
+    static ExportLine.ImportValue plainUnlessValid(ExportLine.ImportValue value) {
+        return isMap(value) && !isValid(value)
+                ? new ExportLine.ImportValue(
+                        value.contentType(), value.bytes(), value.writtenAt(), value.expiry(), true)
+                : value;
     }
 
     /**
@@ -108,14 +114,8 @@ public final class MapImport {
                 if (token == JsonToken.FIELD_NAME) {
                     JsonToken value = parser.nextToken();
                     if (section.equals("counters")) {
-                        if (value != JsonToken.VALUE_NUMBER_INT
-                                || parser.getBigIntegerValue().bitLength() > MAX_COUNTER_BITS) {
-                            throw new IOException(
-                                    "the counter '"
-                                            + field
-                                            + "' must be an integer of at most "
-                                            + MAX_COUNTER_BITS
-                                            + " bits");
+                        if (value != JsonToken.VALUE_NUMBER_INT) {
+                            throw new IOException("the counter '" + field + "' must be an integer");
                         }
                         counters.put(field, parser.getBigIntegerValue());
                     }
@@ -123,6 +123,10 @@ public final class MapImport {
                 }
             }
         }
+    }
+
+    boolean needsTooManyUpdates() {
+        return counters.values().stream().anyMatch(total -> total.bitLength() > MAX_COUNTER_BITS);
     }
 
     boolean needsSeveralUpdates() {
@@ -141,6 +145,9 @@ public final class MapImport {
             String path,
             List<ExportLine.ImportValue> existing,
             @Nullable String context) {
+        if (needsTooManyUpdates()) {
+            throw new ProblemException("bad-line: a counter exceeds " + MAX_COUNTER_BITS + " bits");
+        }
         // Another import may have created the counters since the read.
         Set<String> cleared = new LinkedHashSet<>(counters.keySet());
         existing.forEach(map -> cleared.addAll(new MapImport(map).fields));

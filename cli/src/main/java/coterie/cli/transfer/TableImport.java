@@ -77,6 +77,8 @@ public final class TableImport implements AutoCloseable {
     private final List<String> incompleteInputErrors = new ArrayList<>();
     private boolean hasInput;
     private boolean hasMorePages;
+    private Consumer<JsonNode> onStored = _ -> {};
+    private @Nullable Consumer<JsonNode> itemWriter;
 
     TableImport(DynamoClient client, String table, boolean skipsRejectedLines, Backoff backoff) {
         this(client, table, skipsRejectedLines, backoff, System.err::println);
@@ -149,7 +151,7 @@ public final class TableImport implements AutoCloseable {
             for (RecordReader.InputRecord line = next(records);
                     line != null;
                     line = next(records)) {
-                if (batch.size() == MAX_BATCH_ITEMS
+                if (batch.size() == (itemWriter == null ? MAX_BATCH_ITEMS : 1)
                         || bytes + line.json().length > MAX_BATCH_BYTES) {
                     submit(batch);
                     bytes = 0;
@@ -167,6 +169,16 @@ public final class TableImport implements AutoCloseable {
     private static RecordReader.InputRecord wrapInItemField(RecordReader.InputRecord item) {
         String json = "{\"Item\":" + new String(item.json(), UTF_8) + "}";
         return new RecordReader.InputRecord(item.line(), json.getBytes(UTF_8));
+    }
+
+    /** Passes each item to the listener once its batch is stored. Calls are concurrent. */
+    public void onStored(Consumer<JsonNode> listener) {
+        onStored = listener;
+    }
+
+    /** Passes each item to the writer instead of storing batches. Calls are concurrent. */
+    public void writeEachWith(Consumer<JsonNode> writer) {
+        itemWriter = writer;
     }
 
     public long storedCount() {
@@ -213,7 +225,13 @@ public final class TableImport implements AutoCloseable {
         try {
             ArrayNode requests = DynamoClient.object().arrayNode();
             lines.forEach(line -> requests.addObject().set("PutRequest", putRequest(line)));
-            write(requests);
+            if (itemWriter == null) {
+                write(requests);
+                requests.forEach(request -> onStored.accept(request.at("/PutRequest/Item")));
+            } else {
+                itemWriter.accept(requests.at("/0/PutRequest/Item"));
+                recordStored(1);
+            }
         } catch (ProblemException e) {
             if (!String.valueOf(e.getMessage())
                     .matches("(?s)(bad-line|Validation|Serialization|Request\\w*TooLarge).*")) {

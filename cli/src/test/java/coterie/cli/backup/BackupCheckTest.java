@@ -7,7 +7,6 @@ import static coterie.cli.backup.HandMadeBackup.PLAIN_TABLE;
 import static coterie.cli.backup.HandMadeBackup.items;
 import static coterie.cli.backup.HandMadeBackup.keys;
 import static coterie.cli.backup.HandMadeBackup.line;
-import static coterie.cli.backup.HandMadeBackup.map;
 import static coterie.cli.backup.HandMadeBackup.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -84,7 +83,7 @@ class BackupCheckTest {
     @Test
     void linesAreParsedAndCountedEvenIfTheChecksumMatches() throws IOException {
         backup.file(ORDINARY, "carts", line("a", text("1")), "{\"key\":")
-                .file(ORDINARY, "carts", line("a", map("{\"counters\":[]}")))
+                .file(ORDINARY, "carts", line("a", "{}"))
                 .file(STRONG, "carts", line("a", text("1"), text("2")))
                 .file(TABLE, "orders", "{\"Item\":{\"p\":{\"S\":\"text\"}}}")
                 .file(TABLE, "orders", line("a", text("1")))
@@ -98,7 +97,7 @@ class BackupCheckTest {
                 .contains(
                         "6 of 9 files",
                         backup.path(3) + ": bad-line: line 2 is not JSON",
-                        backup.path(4) + ": bad-line: the map is not valid",
+                        backup.path(4) + ": bad-line: line 1 a sibling has none of",
                         backup.path(5) + ": bad-line: there are 2 values",
                         "Type mismatch for key p",
                         backup.path(7) + ": bad-line",

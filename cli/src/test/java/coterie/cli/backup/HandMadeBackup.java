@@ -129,7 +129,13 @@ final class HandMadeBackup {
     /** Writes the manifest, and returns the backup's location. */
     Path finish() throws IOException {
         Files.createDirectories(directory);
-        Files.write(directory.resolve(BackupManifest.NAME), manifest().toJson());
+        // The manifest has only the fields of 0.4.0.
+        String fields =
+                new String(manifest().toJson(), UTF_8)
+                        .replaceFirst("(?s),\\s*\"safeguards\".*", "");
+        Files.write(
+                directory.resolve(BackupManifest.NAME),
+                ManifestJson.withTrailer(fields.getBytes(UTF_8)));
         return directory;
     }
 }

@@ -37,8 +37,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -199,8 +197,8 @@ class RestoreAllTest {
 
         CliResult result = restore();
 
-        assertThat(result.assertSuccess()).contains("restored 1 bucket with 12 keys");
-        assertThat(result.err()).contains("are capped at 1", "'map-and-plain'");
+        assertThat(result.assertSuccess()).contains("restored 1 bucket with 10 keys");
+        assertThat(result.err()).contains("are capped at 1", "2 expired");
         assertThat(contents("all")).containsExactlyInAnyOrderElementsOf(parse(ordinary));
         assertThat(contents("all", "--strong")).containsExactlyInAnyOrderElementsOf(parse(strong));
         assertThat(api.bucketProperties("all")).isEqualTo(json(properties));
@@ -252,8 +250,13 @@ class RestoreAllTest {
                 .file(ORDINARY, "lww", line("k", newer, older), counter)
                 .file(ORDINARY, "lww", line("both", map("{\"flags\":[\"f\"]}"), newer));
 
-        assertThat(failure(restore())).contains("rejected the key 'both' of the bucket 'lww'");
-        assertThat(contents("lww")).isEqualTo(parse(line("k", newer), counter));
+        restore().assertSuccess();
+        assertThat(contents("lww"))
+                .isEqualTo(
+                        parse(
+                                line("both", map("{\"flags\":[\"f\"]}"), newer),
+                                line("k", newer),
+                                counter));
     }
 
     @Test
@@ -374,7 +377,11 @@ class RestoreAllTest {
                 }
             }
 
-            restore().assertSuccess();
+            // Every other step continues on a machine that lacks the saved progress.
+            boolean isElsewhere = step % 2 == 0;
+            work = isElsewhere ? directory.resolve("work-" + step) : work;
+            assertThat(restore("--only-missing=" + isElsewhere).assertSuccess())
+                    .contains("3 keys", "30 items");
 
             assertThat(contents(name)).as(name).isEqualTo(parse(ordinary));
             assertThat(contents(name, "--strong")).isEqualTo(parse(keys(0, 1)));
@@ -432,29 +439,62 @@ class RestoreAllTest {
     }
 
     @Test
+    void onlyMissingKeysAndItemsAreAddedToTargetsInUse() throws IOException {
+        backup.properties("live", "{\"ttl\":\"1h\"}")
+                .file(ORDINARY, "live", keys(0, 99))
+                .file(ORDINARY, "live", line("resolved", text("a"), text("b")))
+                .file(STRONG, "live", keys(0, 3))
+                .table(
+                        "live",
+                        new TableDefinition(json(PLAIN_TABLE), "t", json("{}"), new TreeMap<>()))
+                .file(TABLE, "live", items(0, 3));
+        for (String path : List.of("kv/live/k1", "kv/live/resolved", "strong/live/k1")) {
+            put("/v1/" + path, "a");
+        }
+        createPlainTable("live");
+        dynamo.call(
+                "PutItem",
+                "{\"TableName\":\"live\",\"Item\":{\"p\":{\"N\":\"1\"},\"new\":{\"N\":\"1\"}}}");
+
+        CliResult result = restore("--only-missing");
+
+        assertThat(result.assertSuccess()).contains("100 keys", "2 items");
+        assertThat(result.err()).contains("4 kept", "keeps its properties");
+        assertThat(contents("live"))
+                .hasSize(100)
+                .containsAll(parse(line("k1", text("a")), line("resolved", text("a"))));
+        assertThat(contents("live", "--strong"))
+                .hasSize(3)
+                .containsAll(parse(line("k1", text("a"))));
+        assertThat(api.bucketProperties("live").has("ttl")).isFalse();
+        assertThat(call("Scan", "live").findValues("new")).hasSize(1);
+        assertThat(count("live", null)).isEqualTo(3);
+        assertThat(call("DescribeTimeToLive", "live").toString()).contains("DISABLED");
+    }
+
+    @Test
+    void anUnmarkedValueThatCannotBeAMapIsPlain() throws IOException {
+        backup.file(ORDINARY, "lookalike", line("k", map("[1]")));
+        restore().assertSuccess();
+        assertThat(api.get("/v1/kv/lookalike/k").body()).asString(UTF_8).isEqualTo("[1]");
+        assertThat(failure(restore("--tokens", "--only-missing"))).contains("has no access tokens");
+    }
+
+    @Test
     void whatTheClusterRejectsIsNamedAndTheRestIsRestored() throws IOException {
-        String elements =
-                IntStream.range(0, 10_001)
-                        .mapToObj(i -> "\"" + i + "\"")
-                        .collect(Collectors.joining(","));
-        backup.file(
-                        ORDINARY,
-                        "limits",
-                        line("large", text("x".repeat((1 << 20) + 1))),
-                        line("merged", map("{\"sets\":{\"s\":[" + elements + "]}}")),
-                        keys(0, 1)[0])
+
+        backup.file(STRONG, "limits", line("large", text("x".repeat((4 << 20) + 1))), keys(0, 1)[0])
                 .table("limits", PLAIN_TABLE)
                 .file(TABLE, "limits", "{\"Item\":{}}", items(0, 1)[0]);
 
         for (int run = 0; run < 2; run++) {
             assertThat(failure(restore()))
                     .contains(
-                            "the key 'large' of the bucket 'limits': value-too-large",
-                            "the key 'merged' of the bucket 'limits': too-many-siblings",
-                            "the bucket 'limits' has 1 of the 3 lines of " + backup.path(0),
+                            "the strong key 'large' of the bucket 'limits': value-too-large",
+                            "the bucket 'limits' has 1 of the 2 lines of " + backup.path(0),
                             "the table 'limits' has 1 of the 2 lines of " + backup.path(1));
         }
-        assertThat(contents("limits")).isEqualTo(parse(keys(0, 1)));
+        assertThat(contents("limits", "--strong")).isEqualTo(parse(keys(0, 1)));
     }
 
     @Test
@@ -488,7 +528,9 @@ class RestoreAllTest {
 
         CliResult result = restore(rename);
 
-        result.assertSuccess();
+        assertThat(result.assertSuccess()).contains("with 3 items");
+        assertThat(restore("--table=orders", "--as=renamed", "--only-missing").assertSuccess())
+                .contains("with 3 items");
         assertThat(result.err()).contains("SSESpecification", "PointInTimeRecoverySpecification");
         assertThat(count("renamed", "by-l")).isEqualTo(1);
         assertThat(count("renamed", "by-g")).isEqualTo(1);
@@ -529,10 +571,12 @@ class RestoreAllTest {
             RestoreSelection all = RestoreSelection.of(manifest, List.of(), List.of(), null);
             Backoff none = new Backoff(1, 1);
 
-            assertThatThrownBy(
-                            () -> new ClusterRestore(store, manifest, all, none).run(target, work))
+            assertThatThrownBy(() ->
+                            new ClusterRestore(store, manifest, all, none)
+                                    .run(target, work, ClusterRestore.Options.DEFAULT))
                     .hasMessageContainingAll("http-503", "bucket 'retried'", "again to resume");
-            new ClusterRestore(store, manifest, all, none).run(target, work);
+            new ClusterRestore(store, manifest, all, none)
+                    .run(target, work, ClusterRestore.Options.DEFAULT);
         }
         assertThat(failuresLeft.get()).isEqualTo(-1);
         assertThat(contents("retried", "--strong")).isEqualTo(parse(keys(0, 1)));

@@ -1,0 +1,76 @@
+package coterie.cli.transfer;
+
+import coterie.cli.api.ProblemException;
+import coterie.cli.records.ExportLine;
+import coterie.http.edge.PercentEncoding;
+import coterie.http.keys.EmbeddedValue;
+import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Parses one record of an import file. */
+@SuppressWarnings("ArrayRecordComponent") // never compared
+record LineParser(byte[] bytes, long lineNumber) {
+
+    ImportedLine parsePlainObject(String keyField) {
+        String key;
+        try {
+            key = ExportLine.field(bytes, keyField);
+        } catch (IOException e) {
+            throw badLine("is not JSON", e);
+        }
+        if (key == null || key.isEmpty()) {
+            throw badLine("has no field '" + keyField + "' with a string or a number", null);
+        }
+        return new ImportedLine(
+                lineNumber,
+                bytesOf(key),
+                List.of(
+                        new ExportLine.ImportValue(
+                                "application/json", ExportLine.minify(bytes), "", "")));
+    }
+
+    private byte[] bytesOf(String key) {
+        try {
+            return EmbeddedValue.encodeText(key, StandardCharsets.UTF_8);
+        } catch (CharacterCodingException e) {
+            throw badLine("has an unpaired surrogate in its key", e);
+        }
+    }
+
+    ImportedLine parseDocument() {
+        ExportLine.Document document;
+        try {
+            document = ExportLine.read(bytes, false);
+        } catch (IOException e) {
+            throw badLine(String.valueOf(e.getMessage()), e);
+        }
+        if (document == null) {
+            throw badLine("is not an object document; for other objects use --key-field", null);
+        }
+        String key = document.key();
+        if (key == null) {
+            throw badLine("has no key", null);
+        }
+        if (document.siblings().isEmpty()) {
+            throw badLine("has an empty list of siblings", null);
+        }
+        bytesOf(key);
+        try {
+            return new ImportedLine(lineNumber, PercentEncoding.decode(key), document.siblings());
+        } catch (IllegalArgumentException e) {
+            throw badLine(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    private ProblemException badLine(String reason, @Nullable Exception cause) {
+        ProblemException problem =
+                new ProblemException("bad-line: line " + lineNumber + " " + reason);
+        if (cause != null) {
+            problem.initCause(cause);
+        }
+        return problem;
+    }
+}
