@@ -143,7 +143,6 @@ final class TableRestore implements RestoreTarget {
             throw new ProblemException("not-restored: the table has just been deleted");
         }
         if (table.isMissingNode()) {
-
             ObjectNode request = requests.create();
             request.putArray("Tags").addObject().put("Key", TAG).put("Value", tagValue);
             table = client.call("CreateTable", request).path("TableDescription");

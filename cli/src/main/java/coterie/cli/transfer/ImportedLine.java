@@ -7,7 +7,6 @@ import coterie.cli.api.ProblemException;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.ExpiryOptions;
 import coterie.cli.records.ExportLine;
-import coterie.cli.records.StrongKeyExport;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -221,7 +220,7 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
         String path = target.space().path(target.bucket(), key);
         target.client().requireProxyPreservesKeyPath(target.bucket(), key);
         if (target.space() == KeySpacePath.STRONG) {
-            return storeStrong(target, path);
+            return new StrongImport(this, target, path).store();
         }
         ImportedLine line =
                 target.isRestore()
@@ -243,7 +242,7 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
     /**
      * The limits do apply to new data, whose lines name no expiry because they are not exported.
      */
-    private boolean exceedsLimit(ProblemException problem) {
+    boolean exceedsLimit(ProblemException problem) {
         return isExported()
                 && (problem.hasCode("too-many-siblings") || problem.hasCode("value-too-large"));
     }
@@ -334,7 +333,6 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
 
     /** Accepts what an interrupted {@link #store} of this line may have left. */
     private void requireNoOtherValue(List<ExportLine.ImportValue> existing) {
-
         for (ExportLine.ImportValue stored : existing) {
             if (stored.bytes() != null
                     && !hasValue(stored)
@@ -344,7 +342,7 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
         }
     }
 
-    private boolean hasValue(ExportLine.ImportValue stored) {
+    boolean hasValue(ExportLine.ImportValue stored) {
         return siblings.stream().anyMatch(value -> stored.isUnchangedByWriting(value, () -> false));
     }
 
@@ -411,62 +409,6 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
 
     boolean hasMap() {
         return siblings.stream().anyMatch(MapImport::isMap);
-    }
-
-    /** A strong key has one value and no context, so a write simply overwrites it. */
-    private boolean storeStrong(Target target, String path) {
-        requireValidIn(KeySpacePath.STRONG);
-        ExportLine.ImportValue value = siblings.getFirst();
-        if (target.isRestore()) {
-            return createStrong(target, path, value);
-        }
-        if (readStrong(target, path).isUnchangedByWriting(value, target::hasTtl)) {
-            return false;
-        }
-        writeStrong(target, path, value);
-        return true;
-    }
-
-    private void writeStrong(Target target, String path, ExportLine.ImportValue value) {
-        String obstacle = WholeKeyImport.obstacle(value);
-        try {
-            boolean isLarge = isExported() && sizeBytes() > WholeKeyImport.LARGE_BYTES;
-            if (!(obstacle != null || isLarge)
-                    || !target.wholeKeys().isAvailable(target, obstacle)) {
-                target.write(path, value, null);
-                return;
-            }
-        } catch (ProblemException e) {
-            if (!exceedsLimit(e) || !target.wholeKeys().isAvailable(target, e.getMessage())) {
-                throw e;
-            }
-        }
-        WholeKeyImport.writeStrong(target, key, value);
-    }
-
-    /** The write is conditional, so only a key that exists has to be read. */
-    private boolean createStrong(Target target, String path, ExportLine.ImportValue value) {
-        try {
-            writeStrong(target, path, value);
-            return true;
-        } catch (ProblemException e) {
-            if (!e.hasCode("precondition-failed")) {
-                throw e;
-            }
-        }
-        ExportLine.ImportValue stored = readStrong(target, path);
-        boolean hasJustExpired = stored.bytes() == null && value.expires();
-        if (!hasValue(stored) && !hasJustExpired) {
-            throw new ValueKeptException();
-        }
-        return false;
-    }
-
-    private static ExportLine.ImportValue readStrong(Target target, String path) {
-        return StrongKeyExport.toImportValue(
-                target.client()
-                        .request("GET", path, target.readHeaders(), null)
-                        .requireSuccessOrNotFound());
     }
 
     /**
