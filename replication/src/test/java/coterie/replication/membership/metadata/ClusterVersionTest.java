@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.api.BucketProperties;
 import coterie.ring.Epoch;
 import coterie.storage.binary.MalformedException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -39,11 +40,20 @@ class ClusterVersionTest {
     }
 
     @Test
-    void withoutBucketsFormat7DiffersFromFormat6OnlyInItsNumber() {
+    void withoutBucketsFormat7AddsOnlyTheFencingFloor() {
         byte[] bytes = MetadataCodec.encode(INITIAL.upgradedTo(ClusterVersion.V0_4));
         bytes[0] = 7;
+        // The floor precedes the number of credentials and the lease.
+        int tail = 1 + 2 * Long.BYTES;
+        int floorAt = bytes.length - tail;
+        ByteBuffer expected =
+                ByteBuffer.allocate(bytes.length + 1)
+                        .put(bytes, 0, floorAt)
+                        .put((byte) 9)
+                        .put(bytes, floorAt, tail);
 
-        assertThat(MetadataCodec.encode(INITIAL.upgradedTo(ClusterVersion.V0_5))).isEqualTo(bytes);
+        assertThat(MetadataCodec.encode(INITIAL.apply(new Command.RaiseFencingFloor(9)).state()))
+                .isEqualTo(expected.array());
     }
 
     @Test
