@@ -114,7 +114,8 @@ final class BackupWriter implements BackupReader.ItemVisitor {
                 reader.membersWithoutBackup().stream().map(NodeId::value).toList(),
                 ExportDocuments.allProperties(reader.metadata().buckets()),
                 tables,
-                files);
+                files,
+                BackupManifest.Safeguards.of(reader.metadata()));
     }
 
     @Override

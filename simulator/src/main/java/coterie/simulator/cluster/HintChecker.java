@@ -198,6 +198,7 @@ final class HintChecker {
             case CoordinatedWrite _, Merge.Touch _ -> true;
             case StoreWriteAsHint _,
                     MapWrite _,
+                    CoordinatedWrite.Restore _,
                     FoldCounters _,
                     Merge _,
                     MergeDelta _,

@@ -1,0 +1,189 @@
+package coterie.cli.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ResponseJson;
+import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.EmbeddedCluster;
+import coterie.cli.testkit.PartitionableCluster;
+import coterie.config.SettingSources;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Access tokens and fencing tokens after the loss of a cluster. */
+@Tag("ci")
+class SafeguardRestoreTest {
+
+    @TempDir private static Path directory;
+    private static Path backup;
+    private static String admin;
+    private static String writer;
+    private static long highestFencingToken;
+
+    @BeforeAll
+    static void backUpAndLoseACluster() throws Exception {
+        backup = directory.resolve("backup");
+        try (EmbeddedCluster lost = start("lost")) {
+            String map =
+                    "[{\"map\":\"eyJmbGFncyI6WyJmIl19\"},{\"contentType\":\"a/b\",\"base64\":\"\"}]";
+            PartitionableCluster.await(
+                    "a map is stored beside a value",
+                    () -> send(lost.api(0), "PUT", "/v1/kv-restore/pay/ann", map).status() == 204);
+            admin = lost.run(0, "token", "create", "ops", "--role=admin").assertSuccess().strip();
+            lost.run(0, "token", "create", "app", "--role=write:pay", option(admin))
+                    .assertSuccess();
+            writer = lost.run(0, "token", "rotate", "app", option(admin)).assertSuccess().strip();
+            lost.run(0, "backup-all", backup, option(admin)).assertSuccess();
+            lost.run(0, "backup", directory.resolve("n1.zip"), option(admin)).assertSuccess();
+            for (int i = 0; i < 3; i++) {
+                highestFencingToken = nextFencingToken(as(admin, lost));
+            }
+        }
+    }
+
+    private static EmbeddedCluster start(String name) throws Exception {
+        return new EmbeddedCluster(directory.resolve(name), 1, new SettingSources())
+                .awaitClusterId();
+    }
+
+    private static String option(String token) throws IOException {
+        return "--token-file="
+                + Files.writeString(Files.createTempFile(directory, "token", ""), token);
+    }
+
+    private static ApiClient as(String token, EmbeddedCluster cluster) {
+        return cluster.api(0).withHeader("Authorization", "Bearer " + token);
+    }
+
+    private static ApiClient.ApiResponse send(
+            ApiClient api, String method, String path, String body) {
+        return api.request(
+                method, path, Map.of(ApiClient.TIMEOUT_HEADER, "30000"), body.getBytes(UTF_8));
+    }
+
+    private static long nextFencingToken(ApiClient api) {
+        long token =
+                ResponseJson.parse(
+                                send(api, "POST", "/v1/locks/audit", "{\"owner\":\"ann\"}")
+                                        .requireSuccess()
+                                        .body())
+                        .path("token")
+                        .asLong();
+        send(api, "DELETE", "/v1/locks/audit?token=" + token, "").requireSuccess();
+        return token;
+    }
+
+    private static CliResult restore(EmbeddedCluster cluster, String... options) {
+        return cluster.run(
+                0,
+                Stream.concat(
+                                Stream.of("restore-all", backup.toString(), "--work=" + directory),
+                                Stream.of(options))
+                        .toArray());
+    }
+
+    @Test
+    void eachRestoreRaisesFencingTokensAndWarnsOfOpenData() throws Exception {
+        long highest = highestFencingToken;
+        for (String name : List.of("first", "second")) {
+            try (EmbeddedCluster cluster = start(name)) {
+                assertThat(nextFencingToken(cluster.api(0))).isOne();
+                assertThat(restore(cluster).err())
+                        .contains("without an access token", "2 access tokens");
+                send(cluster.api(0), "POST", "/v1/cluster/fencing-floor", "{\"floor\":0}")
+                        .requireSuccess();
+                long token = nextFencingToken(cluster.api(0));
+                assertThat(token).isGreaterThan(highest).isLessThan(1L << 53);
+                highest = token;
+            }
+        }
+    }
+
+    @Test
+    void aRestoreOfAllNodesRaisesFencingTokens() throws Exception {
+        CliResult.run(
+                        "restore",
+                        "--whole-cluster",
+                        "--id=n1",
+                        "--data=" + directory.resolve("nodes/n1"),
+                        directory.resolve("n1.zip").toString())
+                .assertSuccess();
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(directory.resolve("nodes"), 1, new SettingSources())) {
+            assertThat(nextFencingToken(as(admin, cluster))).isGreaterThan(highestFencingToken);
+        }
+    }
+
+    @Test
+    void tokensComeBeforeTheDataAndNeverLockTheCallerOut() throws Exception {
+        try (EmbeddedCluster cluster = start("tokens")) {
+            assertThat(restore(cluster, "--tokens").err()).contains("lock you out");
+            for (String token : List.of(writer, "ops." + "x".repeat(32))) {
+                assertThat(restore(cluster, "--tokens", option(token)).err())
+                        .contains("lock you out");
+            }
+            assertThat(cluster.api(0).get("/v1/kv/pay/ann").status()).isEqualTo(404);
+
+            restore(cluster, "--tokens", option(admin)).assertSuccess();
+
+            assertThat(cluster.api(0).get("/v1/kv/pay/ann").status()).isEqualTo(401);
+            assertThat(as(writer, cluster).get("/v1/kv/pay/ann").status()).isEqualTo(300);
+            assertThat(as(writer, cluster).get("/v1/kv/other/ann").status()).isEqualTo(403);
+            assertThat(restore(cluster, "--tokens", "--only-missing", option(admin)).err())
+                    .contains("restored 2 access tokens");
+
+            send(as(writer, cluster), "DELETE", "/v1/kv/pay/ann", "").requireSuccess();
+            CliResult asWriter = restore(cluster, option(writer));
+            assertThat(asWriter.status()).isOne();
+            assertThat(asWriter.err()).contains("locks may repeat", "needs the role admin:pay");
+        }
+    }
+
+    @Test
+    void aNameThatIsTakenKeepsItsTokenAndBadRequestsChangeNothing() throws Exception {
+        try (EmbeddedCluster cluster = start("taken")) {
+            String own =
+                    cluster.run(0, "token", "create", "app", "--role=admin")
+                            .assertSuccess()
+                            .strip();
+            assertThat(restore(cluster, "--tokens", option(own)).err())
+                    .contains("taken: [\"app\"]");
+            assertThat(as(writer, cluster).get("/v1/caller").status()).isEqualTo(401);
+
+            ApiClient api = as(admin, cluster);
+            for (String body :
+                    List.of(
+                            "",
+                            "[",
+                            "[]",
+                            "[{}]",
+                            "[{\"map\":\"e30=\"}]",
+                            "[{\"map\":\"?\"}]",
+                            "[{\"contentType\":\"\\u0000entry\",\"base64\":\"\"}]",
+                            "{\"floor\":-1}",
+                            "{\"floor\":9000000000000001}",
+                            "{\"tokens\":[{\"name\":\"a\",\"hash\":\"x\",\"roles\":[\"read\"]}]}")) {
+                assertThat(
+                                List.of(
+                                        send(api, "PUT", "/v1/kv-restore/pay/new", body),
+                                        send(api, "POST", "/v1/tokens", body),
+                                        send(api, "POST", "/v1/cluster/fencing-floor", body)))
+                        .as(body)
+                        .allMatch(response -> response.status() == 400);
+            }
+            assertThat(send(api, "PUT", "/v1/kv-restore/pay/ann", "[{\"delete\":true}]").status())
+                    .isEqualTo(409);
+            assertThat(api.get("/v1/kv/pay/ann").status()).isEqualTo(300);
+        }
+    }
+}
