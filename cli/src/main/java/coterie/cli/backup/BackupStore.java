@@ -6,10 +6,11 @@ import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 
 /**
- * The location of one cluster backup. Names are relative to it, and separated by slashes. The
- * message of every exception names the file or the location.
+ * The location of one cluster backup, or of several. Names are relative to it, and separated by
+ * slashes. The message of every exception names the file or the location.
  */
 interface BackupStore extends AutoCloseable {
 
@@ -19,17 +20,25 @@ interface BackupStore extends AutoCloseable {
      * @throws InvalidSettingException if it is neither a directory name nor an S3 URL
      */
     static BackupStore at(String location) {
+        return at(location, S3Encryption.DEFAULT);
+    }
+
+    static BackupStore at(String location, S3Encryption encryption) {
         if (location.startsWith("s3://")) {
-            return S3Store.at(location);
+            return S3Store.at(location, encryption);
         }
         String expected = "a backup's location is a directory or s3://BUCKET/PREFIX";
-        if (location.matches("(?s)\\p{Alpha}[\\p{Alnum}+.-]*:/.*")) {
+        if (location.matches("(?s)\\p{Alpha}[\\p{Alnum}+.-]*:/.*|[sS]3:.*")) {
             // The rest of a URL may contain a password.
-            String scheme = location.replaceFirst("(?s)(:/+).*", "$1");
+            String scheme = location.replaceFirst("(?s)(:/*).*", "$1");
             throw new InvalidSettingException(expected + ", and cannot start with " + scheme);
         }
         if (location.isEmpty() || location.equals("-")) {
             throw new InvalidSettingException(expected + ", and cannot be '" + location + "'");
+        }
+        if (encryption.algorithm() != null) {
+            throw new InvalidSettingException(
+                    "--sse needs an S3 URL, but '" + location + "' is a directory");
         }
         return new DirectoryStore(Path.of(location));
     }
@@ -59,7 +68,13 @@ interface BackupStore extends AutoCloseable {
      */
     InputStream open(String name) throws IOException;
 
-    /** Removes a file of a backup that has failed. */
+    /** The sorted names directly in this location. Those of directories end with a slash. */
+    List<String> list() throws IOException;
+
+    /** Returns a directory of this location. It shares this store's resources: do not close it. */
+    BackupStore child(String name) throws IOException;
+
+    /** Removes a file if it exists, and the directory in its name if that is then empty. */
     void delete(String name) throws IOException;
 
     /** Returns the full path or URL of a file, for messages. */

@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -27,7 +28,7 @@ import java.util.stream.Stream;
 /** A cluster backup in a directory. Only the owner can read what it creates. */
 record DirectoryStore(Path directory) implements BackupStore {
 
-    private static final String LOCK_FILE = ".lock";
+    static final String LOCK_FILE = ".lock";
 
     /** What a mount point, or a command that failed or was killed, leaves in the directory. */
     private static final Pattern LEFTOVER =
@@ -139,6 +140,24 @@ record DirectoryStore(Path directory) implements BackupStore {
         } catch (IOException e) {
             throw failure("read", file, e);
         }
+    }
+
+    @Override
+    public List<String> list() throws IOException {
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.map(entry ->
+                            entry.getFileName()
+                                    + (Files.isDirectory(entry, NOFOLLOW_LINKS) ? "/" : ""))
+                    .sorted()
+                    .toList();
+        } catch (IOException e) {
+            throw failure("list", directory, e);
+        }
+    }
+
+    @Override
+    public BackupStore child(String name) throws IOException {
+        return new DirectoryStore(resolve(name));
     }
 
     @Override

@@ -3,25 +3,35 @@ package coterie.cli.backup;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.ResponseInputStream;
+import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 
-/** Reads an S3 object, and resumes where the connection breaks. The SDK retries only requests. */
+/** Reads an S3 object, and resumes where the connection breaks. */
 final class S3Download extends InputStream {
 
     private final S3Client client;
+    private final S3Retries retries;
+    private final String url;
     private final GetObjectRequest request;
     private final GetObjectResponse object;
     private ResponseInputStream<GetObjectResponse> body;
     private long position;
+    private boolean isBroken;
 
-    S3Download(S3Client client, GetObjectRequest request) {
+    /** Every later read fails too, so that no reader mistakes the failure for a truncated file. */
+    private @Nullable IOException failure;
+
+    S3Download(S3Client client, S3Retries retries, GetObjectRequest request) throws IOException {
         this.client = client;
+        this.retries = retries;
+        this.url = "s3://" + request.bucket() + "/" + request.key();
         this.request = request;
-        this.body = client.getObject(request);
+        this.body = retries.run(url, () -> client.getObject(request));
         this.object = body.response();
     }
 
@@ -37,21 +47,32 @@ final class S3Download extends InputStream {
 
     @Override
     public int read(byte[] bytes, int from, int length) throws IOException {
-        for (int attempt = 1; ; attempt++) {
+        if (failure == null) {
             try {
-                int read = body.read(bytes, from, length);
-                if (read < 0 && isIncomplete()) {
-                    throw new EOFException("the connection was closed");
-                }
-                position += Math.max(0, read);
-                return read;
+                return retries.run(url, () -> readOnce(bytes, from, length));
             } catch (IOException | SdkException e) {
-                if (attempt == S3Clients.MAX_ATTEMPTS || !isIncomplete()) {
-                    throw failure(e);
-                }
-                resume(e);
+                failure =
+                        new IOException(
+                                "the download of %s stopped after %s bytes: %s"
+                                        .formatted(url, position, S3Problem.reason(e)),
+                                e);
             }
         }
+        throw failure;
+    }
+
+    private int readOnce(byte[] bytes, int from, int length) throws IOException {
+        if (isBroken) {
+            resume();
+        }
+        isBroken = true;
+        int read = body.read(bytes, from, length);
+        if (read < 0 && isIncomplete()) {
+            throw new EOFException("the connection was closed");
+        }
+        isBroken = false;
+        position += Math.max(0, read);
+        return read;
     }
 
     /** False if the server has not sent the length. */
@@ -59,30 +80,18 @@ final class S3Download extends InputStream {
         return object.contentLength() != null && position < object.contentLength();
     }
 
-    private void resume(Exception cause) throws IOException {
+    private void resume() {
         body.abort();
-        try {
-            body =
-                    client.getObject(
-                            request.toBuilder()
-                                    .range("bytes=" + position + "-")
-                                    .ifMatch(object.eTag())
-                                    .build());
-        } catch (SdkException e) {
-            throw failure(e);
-        }
+        body =
+                client.getObject(
+                        request.toBuilder()
+                                .range("bytes=" + position + "-")
+                                .ifMatch(object.eTag())
+                                .build());
         if (!String.valueOf(body.response().contentRange()).startsWith("bytes " + position + "-")) {
             body.abort();
-            throw failure(cause);
+            throw SdkClientException.create("the server cannot resume a download");
         }
-    }
-
-    private IOException failure(Exception cause) {
-        return new IOException(
-                "the download of s3://%s/%s stopped after %s bytes: %s"
-                        .formatted(
-                                request.bucket(), request.key(), position, S3Problem.reason(cause)),
-                cause);
     }
 
     @Override

@@ -7,21 +7,28 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.utils.Md5Utils;
 
 /**
  * A cluster backup under a prefix of an S3 bucket. It needs the permissions {@code PutObject} and
- * {@code GetObject}; {@code DeleteObject} only serves to clean up. Thread-safe.
+ * {@code GetObject}; {@code DeleteObject} and {@code ListBucket} only serve to clean up and to
+ * list. Thread-safe.
  */
 final class S3Store implements BackupStore {
 
@@ -36,18 +43,27 @@ final class S3Store implements BackupStore {
     private final String bucket;
     private final String prefix;
     private final Duration timeout;
+    private final S3Encryption encryption;
+    private final S3Retries retries;
     private @Nullable S3Client client;
 
     /**
      * @param prefix empty, or ending with a slash
      */
-    S3Store(String bucket, String prefix, Duration timeout) {
+    S3Store(
+            String bucket,
+            String prefix,
+            Duration timeout,
+            S3Encryption encryption,
+            S3Retries retries) {
         this.bucket = bucket;
         this.prefix = prefix;
         this.timeout = timeout;
+        this.encryption = encryption;
+        this.retries = retries;
     }
 
-    static BackupStore at(String url) {
+    static BackupStore at(String url, S3Encryption encryption) {
         String path = url.substring("s3://".length()).replaceFirst("/$", "");
         String bucket = path.split("/", 2)[0];
         if (!bucket.matches("[\\w.-]+") || !BackupStore.isValidName(path)) {
@@ -56,7 +72,53 @@ final class S3Store implements BackupStore {
                             ? "an S3 URL is s3://BUCKET/PREFIX, without credentials"
                             : "'" + url + "' is not s3://BUCKET/PREFIX");
         }
-        return new S3Store(bucket, (path + "/").substring(bucket.length() + 1), TIMEOUT);
+        return new S3Store(
+                bucket,
+                (path + "/").substring(bucket.length() + 1),
+                TIMEOUT,
+                encryption,
+                new S3Retries());
+    }
+
+    @Override
+    public BackupStore child(String name) throws IOException {
+        S3Store child = new S3Store(bucket, key(name) + "/", timeout, encryption, retries);
+        try {
+            child.client = client();
+        } catch (IOException | RuntimeException e) {
+            throw failure("use", name, e);
+        }
+        return child;
+    }
+
+    @Override
+    public List<String> list() throws IOException {
+        ListObjectsV2Request request =
+                ListObjectsV2Request.builder().bucket(bucket).prefix(prefix).delimiter("/").build();
+        try {
+            return send(
+                    "",
+                    s3 ->
+                            s3.listObjectsV2Paginator(request).stream()
+                                    .flatMap(S3Store::keysOf)
+                                    .map(key -> key.substring(prefix.length()))
+                                    .filter(name -> !name.isEmpty())
+                                    .sorted()
+                                    .toList());
+        } catch (IOException | RuntimeException e) {
+            throw failure("list", "", e);
+        }
+    }
+
+    private static Stream<String> keysOf(ListObjectsV2Response page) {
+        return Stream.concat(
+                page.commonPrefixes().stream().map(directory -> directory.prefix()),
+                page.contents().stream().map(file -> file.key()));
+    }
+
+    private <T> T send(String name, Function<S3Client, T> request) throws IOException {
+        S3Client s3 = client();
+        return retries.run(describe(name), () -> request.apply(s3));
     }
 
     @Override
@@ -68,7 +130,14 @@ final class S3Store implements BackupStore {
                 throw new IOException("it already contains a backup");
             }
             upload(probe, RequestBody.empty());
-            download(probe).close();
+            try (S3Download stored = download(probe)) {
+                if (encryption.algorithm() != null
+                        && stored.object().serverSideEncryption() == null) {
+                    System.err.println(
+                            "coterie: warning: the server does not confirm the encryption of "
+                                    + describe(""));
+                }
+            }
         } catch (IOException | RuntimeException e) {
             throw failure("write a backup to", "", e);
         }
@@ -103,12 +172,14 @@ final class S3Store implements BackupStore {
                         .bucket(bucket)
                         .key(key(name))
                         .metadata(Map.of(UPLOAD_ID, id))
+                        .serverSideEncryption(encryption.algorithm())
+                        .ssekmsKeyId(encryption.kmsKey())
                         .overrideConfiguration(call -> call.apiCallAttemptTimeout(limit));
         try (InputStream in = body.contentStreamProvider().newStream()) {
             request.contentMD5(Md5Utils.md5AsBase64(in));
         }
         try {
-            putIfAbsent(request, body);
+            var _ = send(name, s3 -> putIfAbsent(s3, request, body));
         } catch (SdkException e) {
             Optional<String> stored = uploadIdOf(name);
             if (stored.isEmpty()) {
@@ -120,16 +191,16 @@ final class S3Store implements BackupStore {
         }
     }
 
-    private void putIfAbsent(PutObjectRequest.Builder request, RequestBody body)
-            throws IOException {
+    private static PutObjectResponse putIfAbsent(
+            S3Client s3, PutObjectRequest.Builder request, RequestBody body) {
         try {
-            client().putObject(request.ifNoneMatch("*").build(), body);
+            return s3.putObject(request.ifNoneMatch("*").build(), body);
         } catch (S3Exception e) {
             if (e.statusCode() != 501) {
                 throw e;
             }
             // The server does not implement conditional writes.
-            client().putObject(request.ifNoneMatch(null).build(), body);
+            return s3.putObject(request.ifNoneMatch(null).build(), body);
         }
     }
 
@@ -168,14 +239,16 @@ final class S3Store implements BackupStore {
 
     private S3Download download(String name) throws IOException {
         return new S3Download(
-                client(), GetObjectRequest.builder().bucket(bucket).key(key(name)).build());
+                client(),
+                retries,
+                GetObjectRequest.builder().bucket(bucket).key(key(name)).build());
     }
 
     @Override
     public void delete(String name) throws IOException {
         try {
             String key = key(name);
-            client().deleteObject(request -> request.bucket(bucket).key(key));
+            var _ = send(name, s3 -> s3.deleteObject(request -> request.bucket(bucket).key(key)));
         } catch (IOException | RuntimeException e) {
             throw failure("delete", name, e);
         }

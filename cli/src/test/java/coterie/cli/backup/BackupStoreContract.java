@@ -142,6 +142,16 @@ abstract class BackupStoreContract {
     }
 
     @Test
+    void aListingHasOnlyTheDirectEntries() throws IOException {
+        for (String name : List.of("a/b/c", "a/d", "ab")) {
+            store.put(name, file("data"));
+        }
+
+        assertThat(store.list()).containsExactly("a/", "ab");
+        assertThat(store.child("a").list()).containsExactly("b/", "d");
+    }
+
+    @Test
     void aFailedPutStoresNothing() {
         assertThatIOException()
                 .isThrownBy(() -> store.put(MANIFEST, work))

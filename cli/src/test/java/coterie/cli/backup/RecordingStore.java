@@ -47,6 +47,16 @@ class RecordingStore implements BackupStore {
     }
 
     @Override
+    public List<String> list() throws IOException {
+        return directory.list();
+    }
+
+    @Override
+    public BackupStore child(String name) throws IOException {
+        return directory.child(name);
+    }
+
+    @Override
     public void delete(String name) throws IOException {
         directory.delete(name);
     }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import coterie.cli.testkit.S3Settings;
@@ -14,6 +15,8 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
@@ -27,7 +30,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import software.amazon.awssdk.services.s3.S3Client;
 
 /** The S3 store with a faulty server, which grants only PutObject and GetObject. */
 @Tag("ci")
@@ -61,6 +67,8 @@ class S3FaultsTest {
     @AutoClose private S3Settings settings;
     @AutoClose private BackupStore store;
     private HttpServer server;
+    private Duration waited = Duration.ZERO;
+    private volatile Headers lastUpload;
 
     @BeforeEach
     void start() throws IOException {
@@ -76,7 +84,13 @@ class S3FaultsTest {
                 });
         server.start();
         settings = new S3Settings(server.getAddress().getPort());
-        store = new S3Store("backups", "", Duration.ofSeconds(2));
+        store = newStore(S3Encryption.DEFAULT);
+    }
+
+    private BackupStore newStore(S3Encryption encryption) {
+        S3Retries retries =
+                new S3Retries(() -> waited.toNanos(), time -> waited = waited.plus(time));
+        return new S3Store("backups", "", Duration.ofSeconds(2), encryption, retries);
     }
 
     @AfterEach
@@ -87,6 +101,7 @@ class S3FaultsTest {
     private void onPut(HttpExchange exchange) throws IOException {
         Fault fault = Objects.requireNonNullElse(uploadFaults.poll(), Fault.NONE);
         String path = exchange.getRequestURI().getPath();
+        lastUpload = exchange.getRequestHeaders();
         boolean isConditional = exchange.getRequestHeaders().containsKey("If-None-Match");
         if (fault == Fault.STALL) {
             return;
@@ -121,6 +136,10 @@ class S3FaultsTest {
             return;
         }
         Fault fault = Objects.requireNonNullElse(downloadFaults.poll(), Fault.NONE);
+        if (fault == Fault.UNAVAILABLE) {
+            reject(exchange, 502, "BadGateway");
+            return;
+        }
         byte[] bytes = object.text().getBytes(UTF_8);
         String range = exchange.getRequestHeaders().getFirst("Range");
         boolean isPartial = range != null && fault != Fault.IGNORED_RANGE;
@@ -187,6 +206,79 @@ class S3FaultsTest {
     }
 
     @Test
+    void uploadsAndDownloadsOutlastAnOutageOfMinutes() throws IOException {
+        uploadFaults.addAll(Collections.nCopies(30, Fault.UNAVAILABLE));
+        put("text");
+        assertThat(waited).isGreaterThan(Duration.ofMinutes(5));
+
+        downloadFaults.addAll(List.of(Fault.UNAVAILABLE, Fault.ONE_BYTE));
+        downloadFaults.addAll(Collections.nCopies(30, Fault.UNAVAILABLE));
+        assertThat(read()).isEqualTo("text");
+    }
+
+    @Test
+    void aLongerOutageIsWaitedForOnlyOnce() {
+        server.stop(0);
+
+        assertThatIOException().isThrownBy(() -> put("text"));
+        assertThatIOException().isThrownBy(() -> store.delete(NAME));
+
+        assertThat(waited).isBetween(S3Retries.MAX_OUTAGE, S3Retries.MAX_OUTAGE.plusMinutes(1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"legacy", "standard", "adaptive"})
+    void theConfiguredNumberOfAttemptsReplacesTheTimeLimit(String mode) {
+        settings.set("aws.retryMode", mode);
+        settings.set("aws.maxAttempts", "3");
+        uploadFaults.addAll(Collections.nCopies(10, Fault.UNAVAILABLE));
+
+        assertThatIOException().isThrownBy(() -> put("text")).withMessageContaining("Unavailable");
+
+        assertThat(uploadFaults).hasSize(7);
+    }
+
+    private void setProfile(String text) throws IOException {
+        settings.set(
+                "aws.configFile",
+                Files.writeString(work.resolve("config"), "[default]\n" + text).toString());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"max_attempts = wrong", "s3 =\n  addressing_style = wrong"})
+    void anInvalidSettingIsNamed(String setting) throws IOException {
+        setProfile(setting);
+
+        assertThatIOException()
+                .isThrownBy(store::prepareForBackup)
+                .withMessageContaining("'wrong'");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"virtual, backups.localhost", "path, localhost", "auto, localhost"})
+    void theProfileSelectsTheAddressingStyle(String style, String host) throws IOException {
+        setProfile("s3 =\n  addressing_style = " + style);
+
+        try (S3Client client = S3Clients.create(Duration.ofSeconds(2))) {
+            assertThat(client.utilities().getUrl(url -> url.bucket("backups").key("k")))
+                    .hasHost(host);
+        }
+    }
+
+    @Test
+    void uploadsRequestTheEncryptionAndAreSignedForTheRegion() throws IOException {
+        settings.set("aws.region", "eu-north-1");
+        try (BackupStore encrypted = newStore(new S3Encryption("aws:kms", "alias/k"))) {
+            encrypted.child("monday").prepareForBackup();
+        }
+
+        assertThat(lastUpload.getFirst("x-amz-server-side-encryption")).isEqualTo("aws:kms");
+        assertThat(lastUpload.getFirst("x-amz-server-side-encryption-aws-kms-key-id"))
+                .isEqualTo("alias/k");
+        assertThat(lastUpload.getFirst("Authorization")).contains("/eu-north-1/");
+    }
+
+    @Test
     void aWriterThatLosesARaceFails() throws IOException {
         uploadFaults.add(Fault.OTHER_WRITER);
 
@@ -217,7 +309,7 @@ class S3FaultsTest {
     void aDownloadThatCannotBeResumedFails(Fault fault) {
         objects.put(PATH, new StoredObject("text", ""));
         downloadFaults.add(Fault.ONE_BYTE);
-        Stream.generate(() -> fault).limit(S3Clients.MAX_ATTEMPTS - 1).forEach(downloadFaults::add);
+        Stream.generate(() -> fault).limit(100).forEach(downloadFaults::add);
 
         assertThatIOException()
                 .isThrownBy(this::read)
