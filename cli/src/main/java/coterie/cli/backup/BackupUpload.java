@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
@@ -33,6 +34,14 @@ final class BackupUpload implements AutoCloseable {
     /** A new file starts after this many bytes of uncompressed lines. */
     static final long FILE_BYTES = 64 << 20;
 
+    /** Matches the directory of a backup's files, as {@link BackupStore#list} returns it. */
+    static final Pattern DIRECTORY_NAME =
+            Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}/");
+
+    /** Matches the files in that directory, including partly written ones. */
+    static final Pattern FILE_NAME =
+            Pattern.compile("\\d{6,}-[a-z0-9_-]*\\.jsonl\\.gz(\\.\\d+\\.part)?");
+
     private static final int MAX_NAME_LENGTH = 64;
 
     private final String id;
@@ -42,6 +51,10 @@ final class BackupUpload implements AutoCloseable {
     private final LineBuffer lines = new LineBuffer(FastGzip::new);
     private final Map<Source, OpenFile> openFiles = new LinkedHashMap<>();
     private final List<StoredFile> storedFiles = new ArrayList<>();
+
+    /** Includes a file whose upload failed, because it may have been stored nevertheless. */
+    private final List<String> sentNames = new ArrayList<>();
+
     private int fileCount;
     private boolean keepsFiles;
 
@@ -104,6 +117,8 @@ final class BackupUpload implements AutoCloseable {
                 Files.copy(
                         file.path, new DigestOutputStream(OutputStream.nullOutputStream(), digest));
         String name = id + "/" + file.path.getFileName();
+        StopSignal.throwIfInterrupted();
+        sentNames.add(name);
         store.put(name, file.path);
         String sha256 = HexFormat.of().formatHex(digest.digest());
         storedFiles.add(
@@ -167,9 +182,11 @@ final class BackupUpload implements AutoCloseable {
 
     /** Stops at the first failure, because each request to an unreachable store may time out. */
     private void deleteStoredFiles() {
+        // A pending interrupt would abort the requests.
+        var _ = Thread.interrupted();
         try {
-            for (StoredFile file : storedFiles) {
-                store.delete(file.name());
+            for (String name : sentNames) {
+                store.delete(name);
             }
         } catch (IOException e) {
             System.err.println(

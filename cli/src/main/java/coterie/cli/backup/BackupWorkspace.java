@@ -83,9 +83,11 @@ final class BackupWorkspace implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
+    public synchronized void close() throws IOException {
         lock.close();
-        deleteRecursively(directory);
+        if (Files.exists(directory)) {
+            deleteRecursively(directory);
+        }
         if (ownsParent) {
             var _ = parent.toFile().delete();
         }

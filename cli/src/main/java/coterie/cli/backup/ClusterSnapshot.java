@@ -19,8 +19,10 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BiFunction;
@@ -135,15 +137,17 @@ final class ClusterSnapshot implements AutoCloseable {
         List<String> failures = new ArrayList<>();
         for (Map.Entry<String, CompletableFuture<T>> member : running.entrySet()) {
             try {
-                results.add(member.getValue().join());
-            } catch (CompletionException e) {
+                results.add(member.getValue().get());
+            } catch (InterruptedException _) {
+                throw new CancellationException("interrupted");
+            } catch (ExecutionException e) {
                 Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
                 switch (cause) {
                     case ProblemException problem when problem.isAccessDenied() -> throw problem;
                     case ProblemException _, UnreachableException _ ->
                             failures.add(member.getKey() + ": " + cause.getMessage());
                     case RuntimeException other -> throw other;
-                    default -> throw e;
+                    default -> throw new CompletionException(cause);
                 }
             }
         }
@@ -160,7 +164,7 @@ final class ClusterSnapshot implements AutoCloseable {
     /** After a failure, resumes the members and releases their snapshots before they time out. */
     @Override
     public void close() {
-        try (threads) {
+        try {
             if (!isDownloaded) {
                 var _ =
                         onAll(
@@ -171,6 +175,10 @@ final class ClusterSnapshot implements AutoCloseable {
             }
         } catch (FailedAttemptException _) {
             // A member that cannot be reached cancels the attempt by itself.
+        } finally {
+            // Ends the downloads that are still running.
+            threads.shutdownNow();
+            threads.close();
         }
     }
 }
