@@ -27,7 +27,7 @@
                 <include>SECURITY.md</include>
                 <include>benchmarks/README.md</include>
                 <include>benchmarks/src/main/**/QuorumBenchmark.java</include>
-                <include>packaging/kubernetes/coterie.yaml</include>
+                <include>packaging/kubernetes/*.yaml</include>
                 <include>packaging/monitoring/*</include>
                 <include>replication/WIRE-FORMAT.md</include>
                 <include>ring/src/main/java/coterie/ring/KeyHash.java</include>

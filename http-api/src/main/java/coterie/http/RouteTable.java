@@ -1,6 +1,7 @@
 package coterie.http;
 
 import static coterie.http.edge.ApiOperation.ADMIN;
+import static coterie.http.edge.ApiOperation.BACKUP;
 import static coterie.http.edge.ApiOperation.BUCKET_GET;
 import static coterie.http.edge.ApiOperation.BUCKET_PUT;
 import static coterie.http.edge.ApiOperation.LIST;
@@ -302,6 +303,7 @@ final class RouteTable {
                 new NodeRoutes(
                         dependencies.cluster(),
                         dependencies.status(),
+                        dependencies.backups(),
                         repair,
                         new StrongKeyGauges(dependencies.cluster(), dependencies.strong()),
                         dependencies.gate(),
@@ -343,14 +345,17 @@ final class RouteTable {
         BackupRoutes backups = new BackupRoutes(dependencies.backups(), dependencies.meters());
         routes.at(
                 "/v1/node/backup",
-                on(GET, ADMIN, whenReady(withoutQueryParameters(backups::backup))));
+                on(GET, BACKUP, whenReady(withoutQueryParameters(backups::backup))));
+        routes.at(
+                "/v1/node/backup/completed",
+                on(POST, BACKUP, whenReady(withoutQueryParameters(backups::complete))));
         routes.at(
                 "/v1/node/backups/{id}",
-                on(GET, ADMIN, whenReady(backups::download)),
-                on(DELETE, ADMIN, backups::cancel));
-        routes.at("/v1/node/backups/{id}/prepare", on(POST, ADMIN, whenReady(backups::prepare)));
-        routes.at("/v1/node/backups/{id}/pause", on(POST, ADMIN, whenReady(backups::pause)));
-        routes.at("/v1/node/backups/{id}/resume", on(POST, ADMIN, backups::resume));
+                on(GET, BACKUP, whenReady(backups::download)),
+                on(DELETE, BACKUP, backups::cancel));
+        routes.at("/v1/node/backups/{id}/prepare", on(POST, BACKUP, whenReady(backups::prepare)));
+        routes.at("/v1/node/backups/{id}/pause", on(POST, BACKUP, whenReady(backups::pause)));
+        routes.at("/v1/node/backups/{id}/resume", on(POST, BACKUP, backups::resume));
         routes.at(
                 "/v1/node/buckets",
                 on(GET, ADMIN, whenReady(withoutQueryParameters(backups::buckets))));

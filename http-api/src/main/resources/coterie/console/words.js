@@ -28,7 +28,7 @@ export function formatDuration(seconds) {
 }
 
 /** @type {Record<string, string>} */
-const PERMISSIONS = { read: "read", write: "read and write", admin: "administer" };
+const PERMISSIONS = { read: "read", write: "read and write", admin: "administer", backup: "back up" };
 
 /** @param {{name: string, roles: string[]}} caller */
 export function describeAccess({ name, roles }) {

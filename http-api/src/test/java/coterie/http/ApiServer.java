@@ -367,6 +367,14 @@ public final class ApiServer implements AutoCloseable {
         }
 
         @Override
+        public void recordCompletion() {}
+
+        @Override
+        public long lastCompletionSeconds() {
+            return 0;
+        }
+
+        @Override
         public Buckets buckets() {
             return new Buckets(new TreeSet<>(Set.of("b")), new TreeSet<>(), new TreeSet<>());
         }

@@ -87,6 +87,29 @@ class KubernetesTest {
         return shell;
     }
 
+    @Test
+    void theCronJobHasValidOptionsAndReceivesNoClientTraffic() throws IOException {
+        JsonNode job =
+                new YAMLMapper()
+                        .readTree(
+                                Shell.PACKAGING_DIRECTORY
+                                        .resolve("kubernetes/backup.yaml")
+                                        .toFile());
+        String[] arguments =
+                job.findValue("args").valueStream().map(JsonNode::asText).toArray(String[]::new);
+
+        var command = Main.commands().parseArgs(arguments).subcommand();
+
+        JsonNode service = manifest("Service");
+        assertThat(command.matchedOptionValue("--url", ""))
+                .isEqualTo(
+                        "http://%s:%s",
+                        service.at("/metadata/name").asText(), service.findValue("port"));
+        assertThat(job.findValuesAsText("mountPath"))
+                .contains(command.matchedOption("--work").stringValues().getFirst());
+        assertThat(job.findValue("labels")).isNotEqualTo(service.findValue("selector"));
+    }
+
     private String withTestPaths(String text) {
         return text.replaceAll("/(etc|run|var/lib)/coterie", directory.toString())
                 .replace("$(POD_NAMESPACE)", "ns");

@@ -168,6 +168,11 @@ final class LmdbStorage implements Storage {
     }
 
     @Override
+    public DurableFile lastBackupFile() {
+        return directory.lastBackupFile();
+    }
+
+    @Override
     public DurableFile purgeWatermarkFile() {
         return directory.lastPurgeFile();
     }

@@ -34,6 +34,7 @@ record NodeBackups(
         MetadataLogService metadataService,
         RepairStatus repair,
         PurgeWatermark purgeWatermark,
+        LastBackup lastBackup,
         ReadinessGate gate)
         implements BackupSource {
 
@@ -51,6 +52,16 @@ record NodeBackups(
     @Override
     public PreparedBackup prepare(String id) throws IOException {
         return new Backup(id);
+    }
+
+    @Override
+    public void recordCompletion() {
+        lastBackup.recordNow(cluster.metadata());
+    }
+
+    @Override
+    public long lastCompletionSeconds() {
+        return lastBackup.epochSeconds();
     }
 
     /** One backup, from its preparation to the release of its snapshot. */

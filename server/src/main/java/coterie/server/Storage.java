@@ -36,6 +36,9 @@ interface Storage {
     /** The file that exists once a peer has reported this node's removal. */
     DurableFile removalFile();
 
+    /** The file with the time of the last completed backup. */
+    DurableFile lastBackupFile();
+
     /** Prepares a snapshot of all shards. */
     DirectorySnapshot prepareSnapshot();
 

@@ -64,7 +64,7 @@ public final class TokenCommand {
                 paramLabel = "ROLE[:PATTERN]",
                 description =
                         "read, write or admin, for the buckets that match the pattern (default: all"
-                                + " buckets)")
+                                + " buckets); or backup")
         private List<String> roles = new ArrayList<>();
 
         @Option(

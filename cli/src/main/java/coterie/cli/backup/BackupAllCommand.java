@@ -1,9 +1,7 @@
 package coterie.cli.backup;
 
 import coterie.cli.api.ApiClient;
-import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
 import coterie.cli.backup.ClusterSnapshot.FailedAttemptException;
 import coterie.cli.command.DurationConverter;
 import coterie.cli.command.Subcommand;
@@ -13,15 +11,14 @@ import coterie.config.FileProblem;
 import coterie.http.document.ClusterDocument;
 import coterie.server.BackupFile;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -53,14 +50,15 @@ public final class BackupAllCommand implements Subcommand {
 
     @Parameters(
             paramLabel = "LOCATION",
-            description = "a new or empty directory, or s3://BUCKET/PREFIX")
+            description =
+                    "a directory or s3://BUCKET/PREFIX; new or empty, except with --keep-last or --list")
     private String location = "";
 
     @Option(
             names = "--allow-missing",
             description =
                     "continue without the members that are down; ordinary writes that only they"
-                            + " stored are left out")
+                            + " stored are left out. If more is missing, store the rest and exit with 1")
     private boolean allowsMissing;
 
     @Option(
@@ -83,22 +81,138 @@ public final class BackupAllCommand implements Subcommand {
             description = "the wait before each of up to three further attempts; default: 10s")
     private Duration retryDelay = Duration.ofSeconds(10);
 
+    @Option(
+            names = "--keep-last",
+            paramLabel = "N",
+            description =
+                    "back up into a new subdirectory of LOCATION, verify it, and then delete all"
+                            + " but the last N backups that this option made of this cluster there")
+    private @Nullable Integer keepLast;
+
+    @Option(
+            names = "--list",
+            description = "only list the backups in LOCATION; this needs no cluster")
+    private boolean isList;
+
+    @Option(
+            names = "--sse",
+            paramLabel = "ALGORITHM",
+            description =
+                    "S3's server-side encryption: AES256, aws:kms or aws:kms:dsse; default: the bucket's")
+    private @Nullable String sse;
+
+    @Option(
+            names = "--sse-kms-key-id",
+            paramLabel = "KEY",
+            description = "the KMS key for --sse; default: the key that AWS manages")
+    private @Nullable String kmsKey;
+
+    private record Download(BackupParticipants participants, List<Path> files) {}
+
     @Override
     public Integer call() throws InterruptedException {
-        if (keepsNodeBackups && work == null) {
-            throw new ParameterException(
-                    command.commandLine(), "--keep-node-backups needs --work DIR");
-        }
-        try (BackupStore store = BackupStore.at(location)) {
-            store.prepareForBackup();
-            try (BackupWorkspace workspace = workspaceFor(store)) {
-                System.out.println(location + ": " + describe(backUp(store, workspace)));
+        requireValidOptions();
+        try (BackupStore store = BackupStore.at(location, new S3Encryption(sse, kmsKey))) {
+            if (isList) {
+                return list(store);
             }
+            backUpUntilStopped(store);
             return 0;
         } catch (FileSystemException e) {
             throw failure(e.getFile() + ": " + FileProblem.reason(e));
         } catch (IOException e) {
             throw failure(FileProblem.reason(e));
+        }
+    }
+
+    private void requireValidOptions() {
+        if (keepsNodeBackups && work == null) {
+            throw new ParameterException(
+                    command.commandLine(), "--keep-node-backups needs --work DIR");
+        }
+        if (keepLast != null && keepLast < 1) {
+            throw new ParameterException(
+                    command.commandLine(),
+                    "--keep-last is " + keepLast + ", but must be at least 1");
+        }
+        if (keepLast != null && isList) {
+            throw new ParameterException(
+                    command.commandLine(), "--list cannot be combined with --keep-last");
+        }
+    }
+
+    private static int list(BackupStore store) {
+        try {
+            List<ListedBackup> backups = ListedBackup.under(store);
+            ListedBackup.table(backups).forEach(System.out::println);
+            return backups.stream()
+                            .anyMatch(backup -> backup.state() == ListedBackup.State.UNREADABLE)
+                    ? 1
+                    : 0;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void backUpUntilStopped(BackupStore store) throws IOException, InterruptedException {
+        StopSignal stop = new StopSignal();
+        try (stop) {
+            if (keepLast == null) {
+                backUp(store, store, stop);
+            } else {
+                extendSeries(store, keepLast, stop);
+            }
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            // An interrupt surfaces as a different exception in each library.
+            if (stop.isReceived()) {
+                throw failure("the command was stopped");
+            }
+            throw e;
+        }
+    }
+
+    private void extendSeries(BackupStore root, int count, StopSignal stop)
+            throws IOException, InterruptedException {
+        BackupSeries series = new BackupSeries(root, client.client().clusterId());
+        Instant now = Instant.now();
+        BackupStore store = root.child(series.nameAt(now));
+        try {
+            backUp(root, store, stop);
+        } finally {
+            if (store instanceof DirectoryStore(Path directory)) {
+                // Succeeds only if a failure has left it empty.
+                var _ = directory.toFile().delete();
+            }
+        }
+        try {
+            series.keepLast(count, now);
+        } catch (IOException e) {
+            throw new ProblemException(
+                    "retention-failed: the new backup is complete, but older ones remain: "
+                            + FileProblem.reason(e));
+        }
+    }
+
+    /**
+     * Returns only if the backup is complete.
+     *
+     * @param root the command's location, in which the next run finds the workspace of a killed one
+     */
+    private void backUp(BackupStore root, BackupStore store, StopSignal stop)
+            throws IOException, InterruptedException {
+        store.prepareForBackup();
+        try (BackupWorkspace workspace = workspaceFor(root)) {
+            stop.guard(workspace);
+            Download download = downloadWithRetries(workspace.directory());
+            BackupManifest manifest = merge(download.files(), store, workspace);
+            System.out.println(
+                    (keepLast == null ? location : store.describe("")) + ": " + describe(manifest));
+            if (!manifest.gaps().isEmpty()) {
+                throw new ProblemException(
+                        "incomplete: the backup is stored and can be restored, but:\n  "
+                                + String.join("\n  ", manifest.gaps()));
+            }
+            download.participants().reportCompletion();
         }
     }
 
@@ -112,10 +226,11 @@ public final class BackupAllCommand implements Subcommand {
                 : new BackupWorkspace(Path.of(System.getProperty("java.io.tmpdir")), false);
     }
 
-    private BackupManifest backUp(BackupStore store, BackupWorkspace workspace)
-            throws IOException, InterruptedException {
+    private BackupManifest merge(
+            List<Path> downloaded, BackupStore store, BackupWorkspace workspace)
+            throws IOException {
         String id = UUID.randomUUID().toString();
-        List<Path> files = downloadWithRetries(workspace.directory());
+        List<Path> files = downloaded;
         if (keepsNodeBackups) {
             Path kept = workspace.keep("node-backups-" + id, files);
             System.err.println("the node backups are in " + kept);
@@ -127,7 +242,7 @@ public final class BackupAllCommand implements Subcommand {
         }
         try {
             Path mergeDirectory = Files.createDirectory(workspace.directory().resolve("merge"));
-            return BackupWriter.write(id, backups, store, mergeDirectory);
+            return BackupWriter.write(id, backups, store, mergeDirectory, modes());
         } catch (ProblemException incomplete) {
             // They may be the last copy of a cluster that is losing data.
             throw keepsNodeBackups
@@ -138,15 +253,30 @@ public final class BackupAllCommand implements Subcommand {
         }
     }
 
-    private List<Path> downloadWithRetries(Path directory)
-            throws IOException, InterruptedException {
+    private BackupWriter.Mode[] modes() {
+        List<BackupWriter.Mode> modes = new ArrayList<>();
+        if (allowsMissing) {
+            modes.add(BackupWriter.Mode.ALLOW_GAPS);
+        }
+        if (keepLast != null) {
+            modes.add(BackupWriter.Mode.VERIFY);
+        }
+        return modes.toArray(BackupWriter.Mode[]::new);
+    }
+
+    private Download downloadWithRetries(Path directory) throws IOException, InterruptedException {
         ApiClient api = client.client();
         for (int attempt = 1; ; attempt++) {
             ClusterDocument cluster = api.status();
+            if (cluster.change() != null) {
+                throw failure("the ring is changing; try again after the change");
+            }
+            BackupParticipants participants =
+                    BackupParticipants.find(cluster, client.memberClients(api), allowsMissing);
             try (ClusterSnapshot snapshot =
-                    new ClusterSnapshot(participants(api, cluster), cluster.epoch())) {
+                    new ClusterSnapshot(participants.clients(), cluster.epoch())) {
                 System.err.println("paused writes for " + snapshot.take().toMillis() + " ms");
-                return snapshot.download(directory);
+                return new Download(participants, snapshot.download(directory));
             } catch (FailedAttemptException e) {
                 if (attempt == MAX_ATTEMPTS) {
                     throw failure(attempt + " attempts failed, the last with: " + e.getMessage());
@@ -154,51 +284,6 @@ public final class BackupAllCommand implements Subcommand {
                 System.err.println("coterie: warning: starting again after: " + e.getMessage());
                 Thread.sleep(retryDelay);
             }
-        }
-    }
-
-    private SortedMap<String, ApiClient> participants(ApiClient api, ClusterDocument cluster) {
-        if (cluster.change() != null) {
-            throw failure("the ring is changing; try again after the change");
-        }
-        MemberClients clients = client.memberClients(api);
-        SortedMap<String, ApiClient> participants = new TreeMap<>();
-        List<String> missing = new ArrayList<>();
-        for (Map.Entry<String, String> member : api.memberAddresses().entrySet()) {
-            try {
-                ApiClient direct = clients.connect(member.getKey(), member.getValue());
-                requireCanTakePart(member.getKey(), direct);
-                participants.put(member.getKey(), direct);
-            } catch (ProblemException e) {
-                if (e.isAccessDenied()) {
-                    throw e;
-                }
-                missing.add(String.valueOf(e.getMessage()));
-            } catch (UnreachableException e) {
-                missing.add("unreachable: " + member.getKey() + " (" + e.getMessage() + ")");
-            }
-        }
-        if (participants.isEmpty() || !(missing.isEmpty() || allowsMissing)) {
-            throw failure(
-                    String.join("\n", missing)
-                            + (participants.isEmpty()
-                                    ? ""
-                                    : "\nuse --allow-missing to back up the other members"));
-        }
-        missing.forEach(reason -> System.err.println("coterie: warning: left out: " + reason));
-        return participants;
-    }
-
-    /** Cancelling an unknown attempt does nothing, but needs the route and the role. */
-    private static void requireCanTakePart(String member, ApiClient client) {
-        if (client.request("DELETE", "/v1/node/backups/none", Map.of(), null)
-                        .requireSuccessOrNotFound()
-                        .status()
-                == 404) {
-            throw new ProblemException(member + " runs a version before 0.4.0; upgrade it");
-        }
-        if (client.get("/health/ready").status() != 200) {
-            throw new ProblemException(member + " is starting or stopping");
         }
     }
 

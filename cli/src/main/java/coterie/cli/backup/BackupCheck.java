@@ -86,6 +86,14 @@ final class BackupCheck {
                 // A wrong checksum explains a bad line, so it takes precedence.
                 in.requireIntact();
                 problems.addAll(lineProblems);
+            } catch (VerifyingStream.UnreadableException e) {
+                // Each further file could wait for a timeout.
+                String code = problems.isEmpty() ? "unreadable-backup" : "bad-backup";
+                problems.add(String.valueOf(e.getMessage()));
+                throw new ProblemException(
+                        code
+                                + ": the check stopped at a file that could not be read, and may be intact:\n  "
+                                + String.join("\n  ", problems));
             } catch (IOException e) {
                 problems.add(String.valueOf(e.getMessage()));
             }

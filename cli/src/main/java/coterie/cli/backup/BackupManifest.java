@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param buckets the properties of the buckets that have their own, as in {@code export.json}
  * @param tables the DynamoDB tables, by name
  * @param safeguards null in a backup of 0.4.0
+ * @param gaps descriptions of the data that the backup is known to lack; empty if it is complete
  */
 record BackupManifest(
         int format,
@@ -32,7 +33,8 @@ record BackupManifest(
         SortedMap<String, JsonNode> buckets,
         SortedMap<String, TableDefinition> tables,
         List<StoredFile> files,
-        @Nullable Safeguards safeguards) {
+        @Nullable Safeguards safeguards,
+        List<String> gaps) {
 
     static final String NAME = "backup.json";
     static final int FORMAT = 1;
@@ -46,7 +48,7 @@ record BackupManifest(
             SortedMap<String, JsonNode> buckets,
             SortedMap<String, TableDefinition> tables,
             List<StoredFile> files) {
-        this(format, id, cluster, takenAt, missingMembers, buckets, tables, files, null);
+        this(format, id, cluster, takenAt, missingMembers, buckets, tables, files, null, List.of());
     }
 
     /** What protects the data from callers without a role, and from former holders of locks. */
@@ -79,6 +81,20 @@ record BackupManifest(
      */
     static BackupManifest read(BackupStore store) throws IOException {
         return ManifestJson.read(store);
+    }
+
+    BackupManifest withGaps(List<String> found) {
+        return new BackupManifest(
+                format,
+                id,
+                cluster,
+                takenAt,
+                missingMembers,
+                buckets,
+                tables,
+                files,
+                safeguards,
+                found);
     }
 
     /** Returns the contents of {@link #NAME}. */

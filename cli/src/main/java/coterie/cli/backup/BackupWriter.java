@@ -24,6 +24,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 
 /** Merges the backups of a cluster's nodes into one logical copy, and stores it. */
 final class BackupWriter implements BackupReader.ItemVisitor {
@@ -31,10 +32,19 @@ final class BackupWriter implements BackupReader.ItemVisitor {
     private static final int MAX_PRINTED_NAMES = 3;
 
     private final BackupUpload upload;
+    private final BackupGaps gaps;
     private long corruptCopyCount;
 
-    BackupWriter(BackupUpload upload) {
+    enum Mode {
+        /** Records missing data in the manifest instead of failing. */
+        ALLOW_GAPS,
+        /** Reads the stored files back before the manifest completes the backup. */
+        VERIFY
+    }
+
+    BackupWriter(BackupUpload upload, BackupGaps gaps) {
         this.upload = upload;
+        this.gaps = gaps;
     }
 
     /**
@@ -42,50 +52,51 @@ final class BackupWriter implements BackupReader.ItemVisitor {
      * far as the store allows.
      *
      * @param work a directory for temporary files, which is left as it was found
-     * @throws ProblemException if the copy would be incomplete
+     * @throws ProblemException if the copy would have a gap, and none is allowed
      */
     static BackupManifest write(
-            String id, List<BackupFile> nodeBackups, BackupStore store, Path work)
+            String id, List<BackupFile> nodeBackups, BackupStore store, Path work, Mode... modes)
             throws IOException {
         long bytes = BackupReader.sizeBytes(nodeBackups);
         Files.createDirectories(work);
-        Progress checking = new Progress("checking the node backups", bytes);
-        try (BackupReader reader = BackupReader.open(nodeBackups, work, checking::add);
+        LongConsumer checking = stoppableProgress("checking the node backups", bytes);
+        try (BackupReader reader = BackupReader.open(nodeBackups, work, checking);
                 BackupUpload upload = new BackupUpload(id, store, work, BackupUpload.FILE_BYTES)) {
-            requireNone(
-                    reader.incompleteBuckets(),
-                    "buckets have partitions that only the missing members "
-                            + reader.membersWithoutBackup()
-                            + " store");
-            requireNone(
-                    reader.unconfirmedPartitions().stream()
-                            .map(partition -> "partition " + partition)
-                            .toList(),
-                    "strong keys have too few usable replicas");
-            BackupWriter writer = new BackupWriter(upload);
-            reader.read(writer, new Progress("merging the node backups", bytes)::add);
+            BackupGaps gaps = new BackupGaps(List.of(modes).contains(Mode.ALLOW_GAPS));
+            gaps.addPartitions(reader);
+            BackupWriter writer = new BackupWriter(upload, gaps);
+            reader.read(writer, stoppableProgress("merging the node backups", bytes));
             if (writer.corruptCopyCount > MAX_PRINTED_NAMES) {
                 System.err.println(
                         "coterie: warning: keys with a corrupt copy: " + writer.corruptCopyCount);
             }
-            BackupManifest manifest = manifest(id, nodeBackups, reader, upload.finishFiles());
+            BackupManifest manifest =
+                    manifest(id, nodeBackups, reader, upload.finishFiles())
+                            .withGaps(gaps.describe());
+            if (List.of(modes).contains(Mode.VERIFY)) {
+                verify(store, manifest.files());
+            }
             upload.commit(manifest.toJson());
             return manifest;
         }
     }
 
-    private static void requireNone(List<String> offenders, String problem) {
-        if (!offenders.isEmpty()) {
-            int printed = Math.min(offenders.size(), MAX_PRINTED_NAMES);
-            throw new ProblemException(
-                    "incomplete: %s (%s%s)"
-                            .formatted(
-                                    problem,
-                                    String.join("; ", offenders.subList(0, printed)),
-                                    offenders.size() > printed
-                                            ? "; and " + (offenders.size() - printed) + " more"
-                                            : ""));
+    private static void verify(BackupStore store, List<StoredFile> files) throws IOException {
+        LongConsumer progress =
+                stoppableProgress("verifying", files.stream().mapToLong(StoredFile::bytes).sum());
+        for (StoredFile file : files) {
+            try (VerifyingStream in = VerifyingStream.open(store, file, progress)) {
+                in.requireIntact();
+            }
         }
+    }
+
+    private static LongConsumer stoppableProgress(String phase, long total) {
+        Progress progress = new Progress(phase, total);
+        return amount -> {
+            StopSignal.throwIfInterrupted();
+            progress.add(amount);
+        };
     }
 
     private static BackupManifest manifest(
@@ -115,7 +126,8 @@ final class BackupWriter implements BackupReader.ItemVisitor {
                 ExportDocuments.allProperties(reader.metadata().buckets()),
                 tables,
                 files,
-                BackupManifest.Safeguards.of(reader.metadata()));
+                BackupManifest.Safeguards.of(reader.metadata()),
+                List.of());
     }
 
     @Override
@@ -141,14 +153,11 @@ final class BackupWriter implements BackupReader.ItemVisitor {
     @Override
     public void onDefect(String key, BackupReader.Defect defect) {
         switch (defect) {
-            case NO_INTACT_COPY ->
-                    throw new ProblemException("incomplete: all copies of " + key + " are corrupt");
+            case NO_INTACT_COPY -> gaps.addKey("keys have only corrupt copies", key);
             case TOO_FEW_REPLICAS ->
-                    throw new ProblemException(
-                            "incomplete: the strong key "
-                                    + key
-                                    + ", or the transaction that holds it, has too few intact"
-                                    + " replicas");
+                    gaps.addKey(
+                            "strong keys, or the transactions that hold them, have too few intact replicas",
+                            key);
             case CORRUPT_COPY -> {
                 if (++corruptCopyCount <= MAX_PRINTED_NAMES) {
                     System.err.println(

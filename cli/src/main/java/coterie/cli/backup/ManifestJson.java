@@ -103,6 +103,10 @@ final class ManifestJson {
         if (tree instanceof ObjectNode object && !object.has("safeguards")) {
             object.putNull("safeguards");
         }
+        // Version 0.4.0 stored no backup with gaps.
+        if (tree instanceof ObjectNode object && !object.hasNonNull("gaps")) {
+            object.putArray("gaps");
+        }
         BackupManifest manifest = MAPPER.treeToValue(tree, BackupManifest.class);
         if (manifest.format() != BackupManifest.FORMAT || !isComplete(manifest)) {
             throw new IOException(name + " is not the manifest of a backup");

@@ -103,6 +103,9 @@ public final class RestoreAllCommand implements Subcommand {
                                 + " members had stored: "
                                 + String.join(", ", manifest.missingMembers()));
             }
+            for (String gap : manifest.gaps()) {
+                System.err.println("coterie: warning: the backup is incomplete: " + gap);
+            }
             if (isCheck) {
                 new BackupCheck(store, manifest).checkLines(selection);
                 System.out.println("the backup is intact: " + selection.summary());

@@ -23,6 +23,15 @@ final class VerifyingStream extends InputStream {
     private final MessageDigest digest = ManifestJson.sha256();
     private long bytes;
 
+    /** Thrown if the store fails, which says nothing about the file. */
+    static final class UnreadableException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        UnreadableException(String message, IOException cause) {
+            super(message, cause);
+        }
+    }
+
     /**
      * @param name the file's name in messages
      * @param onBytes receives the length of each read
@@ -48,7 +57,7 @@ final class VerifyingStream extends InputStream {
 
     private static IOException unreadable(String name, IOException cause) {
         String reason = FileProblem.reason(cause);
-        return new IOException(
+        return new UnreadableException(
                 reason.contains(name) ? reason : name + " cannot be read: " + reason, cause);
     }
 

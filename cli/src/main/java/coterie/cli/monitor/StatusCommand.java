@@ -77,6 +77,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
         Map<String, NodeDocument> reports = poll.await(silentMembers(safety));
         backlog(cluster, reports).lines().forEach(console::line);
         forecast(cluster, poll, reports).forEach(console::line);
+        console.line(LastBackupLine.of(reports.values()));
         console.line("");
         new TextTable<>(List.copyOf(reports.values()))
                 .column("STORAGE", NodeDocument::id)

@@ -8,6 +8,7 @@ import static coterie.cli.backup.HandMadeBackup.items;
 import static coterie.cli.backup.HandMadeBackup.keys;
 import static coterie.cli.backup.HandMadeBackup.line;
 import static coterie.cli.backup.HandMadeBackup.text;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -64,6 +65,24 @@ class BackupCheckTest {
                 .contains("2 buckets with 5 keys, and 1 table with 4 items, as of 2026-01-05");
         assertThat(check("--bucket", "carts", "--bucket", "unused").assertSuccess())
                 .contains("2 buckets with 5 keys, and 0 tables");
+    }
+
+    @Test
+    void aFileThatCannotBeReadIsNotCalledBad() throws IOException {
+        Files.delete(backup.path(1));
+        Files.createDirectory(backup.path(1));
+
+        assertThat(failure())
+                .contains("unreadable-backup", backup.path(1).toString())
+                .doesNotContain("bad-backup");
+    }
+
+    @Test
+    void aManifestWithoutTheFieldGapsIsComplete() throws IOException {
+        String fields = Files.readString(manifest).split(",\\s+\"gaps\"", 2)[0];
+        Files.write(manifest, ManifestJson.withTrailer(fields.getBytes(UTF_8)));
+
+        assertThat(BackupManifest.read(new DirectoryStore(directory)).gaps()).isEmpty();
     }
 
     @Test

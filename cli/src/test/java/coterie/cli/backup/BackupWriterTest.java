@@ -144,6 +144,48 @@ class BackupWriterTest {
     }
 
     @Test
+    void aBackupThatDoesNotReadBackGetsNoManifest() {
+        RecordingStore store =
+                new RecordingStore(directory) {
+                    @Override
+                    public void put(String name, Path file) throws IOException {
+                        super.put(name, Files.writeString(file, "short"));
+                    }
+                };
+
+        assertThatThrownBy(() ->
+                        BackupWriter.write("id", NODES, store, work, BackupWriter.Mode.VERIFY))
+                .hasMessageContaining("truncated");
+
+        assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    void anInterruptRemovesTheStoredFiles() {
+        RecordingStore store =
+                new RecordingStore(directory) {
+                    @Override
+                    public void put(String name, Path file) throws IOException {
+                        super.put(name, file);
+                        Thread.currentThread().interrupt();
+                    }
+                };
+
+        assertThatThrownBy(() -> BackupWriter.write("id", NODES, store, work));
+
+        assertThat(Thread.interrupted()).isFalse();
+        assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    void gapsBeyondTheLimitAreOnlyCounted() {
+        BackupGaps gaps = new BackupGaps(true);
+        IntStream.rangeClosed(0, BackupGaps.MAX_NAMES).forEach(i -> gaps.addKey("lost", "k" + i));
+
+        assertThat(gaps.describe()).singleElement().asString().endsWith("k19; and 1 more)");
+    }
+
+    @Test
     void oneReplicaOfStrongKeysIsNotEnoughForABackup() {
         RecordingStore store = new RecordingStore(directory);
 
@@ -175,7 +217,7 @@ class BackupWriterTest {
     @Test
     void onlyACorruptCopyBesideEnoughIntactOnesIsTolerated() throws IOException {
         try (BackupUpload upload = new BackupUpload("id", new RecordingStore(directory), work, 1)) {
-            BackupWriter writer = new BackupWriter(upload);
+            BackupWriter writer = new BackupWriter(upload, new BackupGaps(false));
             writer.onDefect("b/k", BackupReader.Defect.CORRUPT_COPY);
 
             for (BackupReader.Defect defect :

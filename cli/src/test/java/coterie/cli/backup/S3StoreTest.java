@@ -52,6 +52,12 @@ class S3StoreTest extends BackupStoreContract {
 
             assertThat(cluster.run(0, "get", "copy", "ann").assertSuccess()).contains("tea");
             assertThat(TestTables.countItems(cluster.api(0), "old")).isEqualTo(3);
+            String series = newLocation();
+            cluster.run(0, "backup-all", series, "--keep-last=1").assertSuccess();
+            String last = cluster.run(0, "backup-all", series, "--keep-last=1").assertSuccess();
+            assertThat(cluster.run(0, "backup-all", series, "--list").assertSuccess())
+                    .hasLineCount(2)
+                    .contains(last.split(": ", 2)[0] + "  complete");
             settings.set("aws.secretAccessKey", "wrong-secret");
             for (String command : new String[] {"backup-all", "restore-all"}) {
                 CliResult result = cluster.run(0, command, location);

@@ -10,13 +10,12 @@ import coterie.telemetry.Meters;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -36,15 +35,14 @@ public final class BackupRoutes {
 
     private final BackupSource source;
     private final Semaphore storagePermit = new Semaphore(1);
-    private final AtomicLong lastBackupEpochSeconds = new AtomicLong();
     private volatile @Nullable BackupAttempt latestAttempt;
 
     public BackupRoutes(BackupSource source, Meters meters) {
         this.source = source;
         meters.gauge(
                 "coterie.backup.last.timestamp.seconds",
-                "When the last complete backup was sent; 0 if none since startup",
-                lastBackupEpochSeconds::get);
+                "When the last backup with this node's data completed; 0 if none",
+                source::lastCompletionSeconds);
     }
 
     public void restoreConstraints(HttpExchange exchange) {
@@ -65,8 +63,14 @@ public final class BackupRoutes {
                 exchange,
                 () -> {
                     source.backUp(targetOf(exchange));
+                    source.recordCompletion();
                     return () -> finishDownload(exchange);
                 });
+    }
+
+    /** Only its command knows whether a cluster backup was merged and stored. */
+    public void complete(HttpExchange exchange) {
+        exchange.runBlocking(Executors.callable(source::recordCompletion, 204), exchange::end);
     }
 
     private static BackupSource.Target targetOf(HttpExchange exchange) {
@@ -75,8 +79,7 @@ public final class BackupRoutes {
                         new BackupResponseStream(exchange, shouldAbort), HttpExchange.CHUNK_BYTES);
     }
 
-    private void finishDownload(HttpExchange exchange) {
-        lastBackupEpochSeconds.set(Instant.now().getEpochSecond());
+    private static void finishDownload(HttpExchange exchange) {
         var _ = exchange.request().response().end();
         exchange.markFinished(200);
     }
@@ -114,7 +117,7 @@ public final class BackupRoutes {
     }
 
     private void run(BackupAttempt attempt) {
-        Consumer<HttpExchange> respond = this::finishDownload;
+        Consumer<HttpExchange> respond = BackupRoutes::finishDownload;
         try {
             if (!storagePermit.tryAcquire(RELEASE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
                 throw inProgress();

@@ -49,6 +49,12 @@ public interface BackupSource {
      */
     PreparedBackup prepare(String id) throws IOException;
 
+    /** Records that a backup with this node's data has just completed. It blocks. */
+    void recordCompletion();
+
+    /** The time of the last such backup in seconds since the epoch, or 0. */
+    long lastCompletionSeconds();
+
     Buckets buckets() throws IOException;
 
     RestoreConstraints restoreConstraints();

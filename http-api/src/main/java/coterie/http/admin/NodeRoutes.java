@@ -13,6 +13,7 @@ import coterie.telemetry.Meters;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.vertx.core.http.HttpHeaders;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,7 @@ public final class NodeRoutes {
 
     private final ClusterView cluster;
     private final NodeStatus status;
+    private final BackupSource backups;
     private final RepairRoutes repairRoutes;
     private final StrongKeyGauges strongGauges;
     private final ReadinessGate gate;
@@ -40,6 +42,7 @@ public final class NodeRoutes {
     public NodeRoutes(
             ClusterView cluster,
             NodeStatus status,
+            BackupSource backups,
             RepairRoutes repairRoutes,
             StrongKeyGauges strongGauges,
             ReadinessGate gate,
@@ -47,6 +50,7 @@ public final class NodeRoutes {
             PrometheusMeterRegistry registry) {
         this.cluster = cluster;
         this.status = status;
+        this.backups = backups;
         this.repairRoutes = repairRoutes;
         this.strongGauges = strongGauges;
         this.gate = gate;
@@ -140,6 +144,7 @@ public final class NodeRoutes {
     }
 
     private NodeDocument node(List<StorageStatistics> shards) {
+        long backupSeconds = backups.lastCompletionSeconds();
         return new NodeDocument(
                 cluster.self().value(),
                 status.version(),
@@ -153,7 +158,8 @@ public final class NodeRoutes {
                 repairRoutes.antiEntropyDocument(),
                 strongGauges.document(registry),
                 status.corruption(),
-                repairRoutes.scrubStatus());
+                repairRoutes.scrubStatus(),
+                backupSeconds == 0 ? null : Instant.ofEpochSecond(backupSeconds).toString());
     }
 
     private static NodeDocument.Storage storage(List<StorageStatistics> shards) {

@@ -16,6 +16,7 @@ import coterie.http.edge.RequestTarget;
 import coterie.http.edge.VersionGate;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.CommandResult;
 import coterie.replication.membership.metadata.Credential;
@@ -109,6 +110,9 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposer, Access
                     Credential requested = parseCredential(name, body);
                     for (Grant grant : requested.grants()) {
                         VersionGate.requireBucketNameSupport(cluster, grant.buckets());
+                        if (grant.role() == Grant.Role.BACKUP) {
+                            VersionGate.require(cluster, ClusterVersion.V0_5, "the role backup");
+                        }
                     }
                     if (!TokenRotation.credentialsOf(name, cluster.metadata()).isEmpty()) {
                         throw conflict("the name '" + name + "' is taken; rotate or revoke it");

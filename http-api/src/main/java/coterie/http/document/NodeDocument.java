@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param strong null in responses of version 0.1.0
  * @param corruption null in responses before version 0.5.0
  * @param scrub null in responses before version 0.5.0
+ * @param lastBackupAt null if no backup has completed, and in responses before version 0.5.0
  */
 public record NodeDocument(
         String id,
@@ -30,7 +31,8 @@ public record NodeDocument(
         AntiEntropy antiEntropy,
         @Nullable Strong strong,
         @Nullable CorruptionDocument corruption,
-        @Nullable ScrubStatus scrub) {
+        @Nullable ScrubStatus scrub,
+        @Nullable String lastBackupAt) {
 
     public record Storage(
             long keys,

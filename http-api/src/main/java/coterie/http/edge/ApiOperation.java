@@ -40,6 +40,7 @@ public enum ApiOperation {
     DYNAMODB_OTHER(RequiredRole.DEFERRED),
     STATUS(RequiredRole.ANY_ROLE),
     ADMIN(RequiredRole.CLUSTER_ADMIN),
+    BACKUP(RequiredRole.BACKUP),
     OTHER(RequiredRole.NONE);
 
     /**
@@ -54,6 +55,7 @@ public enum ApiOperation {
         READ,
         WRITE,
         ADMIN,
+        BACKUP,
         CLUSTER_ADMIN
     }
 
@@ -70,6 +72,7 @@ public enum ApiOperation {
     boolean isAudited() {
         return requiredRole == RequiredRole.ADMIN
                 || requiredRole == RequiredRole.CLUSTER_ADMIN
+                || this == BACKUP
                 || this == PREFIX_DELETE;
     }
 

@@ -81,6 +81,7 @@ public record RequestFilter(BrowserGuard browserGuard, Authentication authentica
                     requireRole(caller, Grant.Role.WRITE, KeyPath.targetBucket(target.path()));
             case ADMIN ->
                     requireRole(caller, Grant.Role.ADMIN, KeyPath.targetBucket(target.path()));
+            case BACKUP -> requireRole(caller, Grant.Role.BACKUP, Grant.ALL);
             case CLUSTER_ADMIN -> requireRole(caller, Grant.Role.ADMIN, Grant.ALL);
         }
     }

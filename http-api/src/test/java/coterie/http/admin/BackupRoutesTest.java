@@ -92,6 +92,19 @@ class BackupRoutesTest {
     }
 
     @Test
+    void theRoleBackupWaitsForTheUpgrade() {
+        RawClient.Response response = api.put("/v1/tokens/job", "{\"roles\":[\"backup\"]}");
+
+        assertThat(response.status()).isEqualTo(503);
+        assertThat(response.text()).contains("the role backup");
+    }
+
+    @Test
+    void completionIsAcceptedWithoutAnAttemptBecauseTheNodeMayHaveRestarted() {
+        assertThat(api.request("POST", "/v1/node/backup/completed").status()).isEqualTo(204);
+    }
+
+    @Test
     void invalidIdIsRejectedByName() {
         RawClient.Response response = post("a_b/prepare");
 

@@ -175,6 +175,11 @@ public final class DataDirectory implements AutoCloseable {
         return new DurableFile(path, "coterie.removed");
     }
 
+    /** The file with the time of the last completed backup. */
+    public DurableFile lastBackupFile() {
+        return new DurableFile(path, "coterie.last-backup");
+    }
+
     /**
      * Prepares a snapshot of the open shards. Callable from any thread, but only one snapshot may
      * be open at a time.

@@ -16,11 +16,13 @@ public record Grant(Role role, String buckets) {
      */
     public static final String ALL = "*";
 
-    /** An access level. Each includes the rights of those before it. */
+    /** An access level. Up to {@link #ADMIN}, each includes the rights of those before it. */
     public enum Role {
         READ,
         WRITE,
-        ADMIN;
+        ADMIN,
+        /** Only takes backups, which an admin may too. It requires {@link ClusterVersion#V0_5}. */
+        BACKUP;
 
         @Override
         public String toString() {
@@ -29,6 +31,12 @@ public record Grant(Role role, String buckets) {
     }
 
     public Grant {
+        if (role == Role.BACKUP && !buckets.equals(ALL)) {
+            throw new IllegalArgumentException(
+                    "the role backup covers all buckets, so it cannot have the pattern '"
+                            + buckets
+                            + "'");
+        }
         if (!Key.isClientBucket(buckets.replace('*', '-'))) {
             throw new IllegalArgumentException(
                     "the pattern '"
@@ -52,11 +60,15 @@ public record Grant(Role role, String buckets) {
             }
         }
         throw new IllegalArgumentException(
-                "the role '" + parts[0] + "' is not read, write or admin");
+                "the role '" + parts[0] + "' is not read, write, admin or backup");
     }
 
     public boolean allows(Role required, String bucket) {
-        return role.compareTo(required) >= 0 && matches(bucket);
+        boolean isIncluded =
+                role == required
+                        || role == Role.ADMIN
+                        || (role == Role.WRITE && required == Role.READ);
+        return isIncluded && matches(bucket);
     }
 
     /** Backtracks only to the last {@code *}, so matching takes at most quadratic time. */

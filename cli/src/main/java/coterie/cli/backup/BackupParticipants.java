@@ -1,0 +1,118 @@
+package coterie.cli.backup;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.MemberClients;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
+import coterie.http.document.ClusterDocument;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Gatherers;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The members that take part in a cluster backup.
+ *
+ * @param clients a client for each of them, by its id
+ */
+record BackupParticipants(SortedMap<String, ApiClient> clients) {
+
+    private static final int MAX_CONCURRENT_PROBES = 64;
+
+    /**
+     * @param client null if the member cannot take part
+     */
+    private record Probe(
+            ClusterDocument.Member member, @Nullable ApiClient client, String problem) {}
+
+    /** Probes the members at once, because each one behind a broken link takes a whole timeout. */
+    static BackupParticipants find(
+            ClusterDocument cluster, MemberClients clients, boolean allowsMissing) {
+        List<Probe> probes =
+                cluster.members().stream()
+                        .filter(member -> !member.state().equals("removed"))
+                        .gather(
+                                Gatherers.mapConcurrent(
+                                        MAX_CONCURRENT_PROBES, member -> probe(member, clients)))
+                        .toList();
+        SortedMap<String, ApiClient> participants = new TreeMap<>();
+        List<String> missing = new ArrayList<>();
+        SortedSet<String> missingRegions = new TreeSet<>();
+        probes.forEach(probe -> missingRegions.add(probe.member().region()));
+        for (Probe probe : probes) {
+            if (probe.client() == null) {
+                missing.add(probe.problem());
+            } else {
+                participants.put(probe.member().id(), probe.client());
+                missingRegions.remove(probe.member().region());
+            }
+        }
+        if (participants.isEmpty()) {
+            throw new ProblemException("backup-failed: " + String.join("\n", missing));
+        }
+        for (String region : missingRegions) {
+            missing.add(
+                    "the region "
+                            + region
+                            + " is cut off or down, with the writes that it has not sent to another region");
+        }
+        if (!missing.isEmpty() && !allowsMissing) {
+            throw new ProblemException(
+                    "backup-failed: "
+                            + String.join("\n", missing)
+                            + "\nuse --allow-missing to back up the other members");
+        }
+        missing.forEach(reason -> System.err.println("coterie: warning: left out: " + reason));
+        return new BackupParticipants(participants);
+    }
+
+    private static Probe probe(ClusterDocument.Member member, MemberClients clients) {
+        try {
+            ApiClient client =
+                    clients.connect(member.id(), Objects.requireNonNullElse(member.http(), ""));
+            requireCanTakePart(member.id(), client);
+            return new Probe(member, client, "");
+        } catch (ProblemException e) {
+            if (e.isAccessDenied()) {
+                throw e;
+            }
+            return new Probe(member, null, String.valueOf(e.getMessage()));
+        } catch (UnreachableException e) {
+            return new Probe(
+                    member, null, "unreachable: " + member.id() + " (" + e.getMessage() + ")");
+        }
+    }
+
+    /** Cancelling an unknown attempt does nothing, but needs the route and the role. */
+    private static void requireCanTakePart(String member, ApiClient client) {
+        if (client.request("DELETE", "/v1/node/backups/none", Map.of(), null)
+                        .requireSuccessOrNotFound()
+                        .status()
+                == 404) {
+            throw new ProblemException(member + " runs a version before 0.4.0; upgrade it");
+        }
+        if (client.get("/health/ready").status() != 200) {
+            throw new ProblemException(member + " is starting or stopping");
+        }
+    }
+
+    /** Tells the members that the backup is complete. Versions before 0.5.0 lack the route. */
+    void reportCompletion() {
+        clients.forEach((member, client) -> {
+            try {
+                client.request("POST", "/v1/node/backup/completed", Map.of(), null)
+                        .requireSuccessOrNotFound();
+            } catch (ProblemException | UnreachableException e) {
+                System.err.println(
+                        "coterie: warning: %s has not recorded the backup: %s"
+                                .formatted(member, e.getMessage()));
+            }
+        });
+    }
+}
