@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
         description = {
             "Resumes strong keys after most replicas are PERMANENTLY lost.",
             "These keys continue from the newest remaining copy. Their last writes may be lost,"
-                    + " recent transactions may be partially applied, and locks may issue a fencing token twice."
+                    + " recent transactions may be partially applied, and locks may be granted again."
                     + " DynamoDB indexes are rebuilt, and change feeds start again. Every"
                     + " member must be running, with an empty data directory if necessary, or be in the"
                     + " process of removal."

@@ -49,6 +49,9 @@ public record ClusterMetadata(
 
     public static final int MAX_CREDENTIALS = 1_000;
 
+    /** More fencing tokens than a lock issues in 30 years at 100 per second. */
+    private static final long TOKENS_SKIPPED_BY_LOSS = 100_000_000_000L;
+
     public ClusterMetadata {
         credentials = Collections.unmodifiableSortedMap(new TreeMap<>(credentials));
         addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
@@ -414,11 +417,15 @@ public record ClusterMetadata(
         if (!strong.isInUse()) {
             return rejected(Reason.CONFLICT, "this cluster has never had strong keys");
         }
-        ClusterMetadata renewed =
-                supports(ClusterVersion.V0_5) ? withNewFeeds(expectedEpoch.next()) : this;
-        return renewed.with(
-                membership.skipToEpoch(expectedEpoch.next()),
-                strong.withLossAcceptedAt(expectedEpoch.next()));
+        Epoch next = expectedEpoch.next();
+        StrongKeyMetadata accepted = strong.withLossAcceptedAt(next);
+        return supports(ClusterVersion.V0_5)
+                ? withNewFeeds(next)
+                        .with(
+                                membership.skipToEpoch(next),
+                                accepted.withFencingFloorAtLeast(
+                                        strong.fencingFloor() + TOKENS_SKIPPED_BY_LOSS))
+                : with(membership.skipToEpoch(next), accepted);
     }
 
     private CommandResult addCredential(Credential credential) {

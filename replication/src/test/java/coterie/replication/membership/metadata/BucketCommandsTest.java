@@ -47,6 +47,24 @@ class BucketCommandsTest {
                 .isNotIn(0L, after(setN(3), disk).feedId());
     }
 
+    @Test
+    void anAcceptedLossSkipsFencingTokensOnceTheUpgradeIsFinal() {
+        NodeId node = new NodeId("n1");
+        ClusterMetadata state =
+                ClusterMetadata.initial(Ring.initial(List.of(Member.of(node)), 8))
+                        .apply(new Command.SetDisk(node, 1))
+                        .state();
+        Command accept = new Command.AcceptLoss(Epoch.FIRST);
+        assertThat(state.apply(accept).state().strong().fencingFloor()).isZero();
+        assertThat(
+                        state.upgradedTo(ClusterVersion.V0_5)
+                                .apply(accept)
+                                .state()
+                                .strong()
+                                .fencingFloor())
+                .isGreaterThan(Integer.MAX_VALUE);
+    }
+
     private static Command.SetBucket setN(int n) {
         return new Command.SetBucket(
                 "b",
