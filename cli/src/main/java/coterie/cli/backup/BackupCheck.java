@@ -9,6 +9,7 @@ import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.cli.records.LookaheadReader;
 import coterie.cli.records.RecordReader;
 import coterie.cli.transfer.ImportedLine;
+import coterie.cli.transfer.TableRequests;
 import coterie.dynamodb.request.Parameters;
 import coterie.dynamodb.request.RequestParser;
 import coterie.dynamodb.request.Shape;

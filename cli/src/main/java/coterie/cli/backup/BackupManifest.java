@@ -2,6 +2,7 @@ package coterie.cli.backup;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cli.transfer.TableDefinition;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.membership.metadata.Grant;
@@ -101,17 +102,6 @@ record BackupManifest(
     byte[] toJson() {
         return ManifestJson.write(this);
     }
-
-    /**
-     * @param description the table as {@code DescribeTable} returns it
-     * @param tags the table's tags, as {@code coterie.dynamodb.table.Table#tags} returns them
-     * @param options the other stored settings, such as those of encryption, by their stored names
-     */
-    record TableDefinition(
-            JsonNode description,
-            @Nullable String timeToLiveAttribute,
-            JsonNode tags,
-            SortedMap<String, JsonNode> options) {}
 
     /**
      * One gzipped file of JSON lines. It may consist of several gzip members.

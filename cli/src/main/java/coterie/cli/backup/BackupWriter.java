@@ -3,8 +3,8 @@ package coterie.cli.backup;
 import coterie.cli.api.ProblemException;
 import coterie.cli.backup.BackupManifest.Kind;
 import coterie.cli.backup.BackupManifest.StoredFile;
-import coterie.cli.backup.BackupManifest.TableDefinition;
 import coterie.cli.records.ExportLine;
+import coterie.cli.transfer.TableDefinition;
 import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.Item;
@@ -103,13 +103,7 @@ final class BackupWriter implements BackupReader.ItemVisitor {
             String id, List<BackupFile> nodeBackups, BackupReader reader, List<StoredFile> files) {
         SortedMap<String, TableDefinition> tables = new TreeMap<>();
         for (Table table : reader.tables()) {
-            tables.put(
-                    table.name(),
-                    new TableDefinition(
-                            table.description(),
-                            table.timeToLiveAttribute(),
-                            table.tags(),
-                            table.options()));
+            tables.put(table.name(), TableDefinition.of(table));
         }
         long takenAtMillis =
                 nodeBackups.stream()

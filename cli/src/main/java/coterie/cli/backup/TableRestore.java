@@ -8,15 +8,16 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.backup.BackupManifest.StoredFile;
-import coterie.cli.backup.BackupManifest.TableDefinition;
+import coterie.cli.transfer.TableDefinition;
 import coterie.cli.transfer.TableImport;
+import coterie.cli.transfer.TableRequests;
+import coterie.cli.transfer.TableSetup;
 import coterie.replication.membership.metadata.Grant;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Restores a table. Global indexes are added after the items, because an index would reject older
@@ -38,6 +39,7 @@ final class TableRestore implements RestoreTarget {
     private final RestoreSelection.Entry entry;
     private final TableDefinition definition;
     private final TableRequests requests;
+    private final TableSetup setup;
     private final SavedProgress saved;
     private final boolean addsOnlyMissing;
     private final String tagValue;
@@ -59,6 +61,7 @@ final class TableRestore implements RestoreTarget {
         this.entry = entry;
         this.definition = Objects.requireNonNull(manifest.tables().get(entry.source()));
         this.requests = new TableRequests(entry.target(), definition);
+        this.setup = new TableSetup(client, requests);
         this.saved = saved;
         this.tagValue =
                 UUID.nameUUIDFromBytes((manifest.id() + " " + entry.source()).getBytes(UTF_8))
@@ -75,7 +78,7 @@ final class TableRestore implements RestoreTarget {
     public List<String> findObstacles() {
         client.api().requireRole(Grant.Role.ADMIN, List.of(entry.target()));
         JsonNode table =
-                client.api().hasStrongKeys() ? describeIfExists() : MissingNode.getInstance();
+                client.api().hasStrongKeys() ? setup.describeIfExists() : MissingNode.getInstance();
         if (table.path("TableStatus").asText().equals("DELETING")) {
             return List.of("it is still being deleted");
         }
@@ -93,34 +96,15 @@ final class TableRestore implements RestoreTarget {
                 : List.of("it has another key schema: " + table.path("KeySchema"));
     }
 
-    private JsonNode describe() {
-        return client.call("DescribeTable", requests.request()).path("Table");
-    }
-
-    private JsonNode describeIfExists() {
-        try {
-            return describe();
-        } catch (ProblemException e) {
-            if (e.hasCode("ResourceNotFoundException")) {
-                return MissingNode.getInstance();
-            }
-            throw e;
-        }
-    }
-
     private boolean hasSavedId(JsonNode table) {
         return table.path("TableId").asText().equals(saved.get(TABLE_ID));
     }
 
     private boolean isOwn(JsonNode table) {
         return hasSavedId(table)
-                || client.call("ListTagsOfResource", resource(table))
+                || client.call("ListTagsOfResource", TableSetup.resource(table))
                         .findValuesAsText("Value")
                         .contains(tagValue);
-    }
-
-    private static ObjectNode resource(JsonNode table) {
-        return DynamoClient.object().set("ResourceArn", table.path("TableArn"));
     }
 
     @Override
@@ -138,7 +122,7 @@ final class TableRestore implements RestoreTarget {
         if (keepsSettings) {
             return;
         }
-        JsonNode table = describeIfExists();
+        JsonNode table = setup.describeIfExists();
         if (isResumed && !hasSavedId(table)) {
             throw new ProblemException("not-restored: the table has just been deleted");
         }
@@ -155,7 +139,7 @@ final class TableRestore implements RestoreTarget {
     }
 
     private void removeTag(JsonNode table) {
-        ObjectNode untag = resource(table);
+        ObjectNode untag = TableSetup.resource(table);
         untag.putArray("TagKeys").add(TAG);
         client.call("UntagResource", untag);
     }
@@ -169,7 +153,7 @@ final class TableRestore implements RestoreTarget {
                             client,
                             requests,
                             keepsSettings
-                                    ? currentTimeToLiveAttribute()
+                                    ? setup.currentTimeToLiveAttribute()
                                     : definition.timeToLiveAttribute());
             items.onStored(outcomes::countIfExpired);
             if (keepsItems) {
@@ -189,80 +173,21 @@ final class TableRestore implements RestoreTarget {
         if (keepsSettings) {
             return;
         }
-        JsonNode table = describe();
+        JsonNode table = setup.describe();
         if (!hasSavedId(table)) {
             throw new ProblemException("not-restored: another client has replaced the table");
         }
-        // This comes first, so that the backfill of the indexes also sets the expiry times.
-        enableTimeToLive();
-        List<String> existing =
-                table.path(TableRequests.GLOBAL_INDEXES).findValuesAsText("IndexName");
-        for (JsonNode index : definition.description().path(TableRequests.GLOBAL_INDEXES)) {
-            if (!existing.contains(index.path("IndexName").asText())) {
-                client.call("UpdateTable", requests.addIndex(index));
-            }
-        }
+        setup.configure(table);
 
-        requests.options().forEach(this::setOption);
-        if (definition.description().path("DeletionProtectionEnabled").asBoolean()) {
-            client.call("UpdateTable", requests.request().put("DeletionProtectionEnabled", true));
-        }
         if (definition.tags().size() >= MAX_TAGS) {
             removeTag(table);
         }
-        if (!definition.tags().isEmpty()) {
-            ObjectNode request = resource(table);
-            definition
-                    .tags()
-                    .forEachEntry((key, value) ->
-                            request.withArrayProperty("Tags")
-                                    .addObject()
-                                    .put("Key", key)
-                                    .set("Value", value));
-            client.call("TagResource", request);
-        }
+        setup.addTags(table);
         removeTag(table);
-    }
-
-    private @Nullable String currentTimeToLiveAttribute() {
-        return client.call("DescribeTimeToLive", requests.request())
-                .findPath("AttributeName")
-                .textValue();
-    }
-
-    private void enableTimeToLive() {
-        String attribute = definition.timeToLiveAttribute();
-        if (attribute != null && !attribute.equals(currentTimeToLiveAttribute())) {
-            ObjectNode request = requests.request();
-            request.putObject("TimeToLiveSpecification")
-                    .put("Enabled", true)
-                    .put("AttributeName", attribute);
-            client.call("UpdateTimeToLive", request);
-            if (!definition.description().has(TableRequests.GLOBAL_INDEXES)) {
-                // Without an index, nothing shows when the job has finished.
-                System.err.println(
-                        "the cluster applies the time to live of the %s in the background"
-                                .formatted(entry.title()));
-            }
-        }
-    }
-
-    /** These options have no effect, so a cluster that rejects them still gets the whole table. */
-    private void setOption(TableRequests.Call option) {
-        try {
-            client.call(option.operation(), option.request());
-        } catch (ProblemException e) {
-            if (!e.hasCode("ValidationException")) {
-                throw e;
-            }
-            System.err.println(
-                    "coterie: warning: an option of the %s was left out: %s"
-                            .formatted(entry.title(), e.getMessage()));
-        }
     }
 
     @Override
     public boolean isReady() {
-        return describe().findValuesAsText("IndexStatus").stream().allMatch("ACTIVE"::equals);
+        return setup.isReady();
     }
 }

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.backup.BackupManifest.Kind;
 import coterie.cli.backup.BackupManifest.StoredFile;
-import coterie.cli.backup.BackupManifest.TableDefinition;
+import coterie.cli.transfer.TableDefinition;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
