@@ -22,7 +22,7 @@ final class HelpText {
 
     private static final List<Group> GROUPS =
             List.of(
-                    new Group("Run nodes", "dev", "serve", "config", "prepare"),
+                    new Group("Run nodes", "dev", "bootstrap", "serve", "config", "prepare"),
                     new Group(
                             "Read and write data",
                             "get",
@@ -56,6 +56,7 @@ final class HelpText {
                             "replace",
                             "set",
                             "cancel",
+                            "upgrade",
                             "compact",
                             "scrub",
                             "token"),

@@ -8,6 +8,7 @@ import coterie.cli.admin.ReplaceCommand;
 import coterie.cli.admin.ScrubCommand;
 import coterie.cli.admin.SetCommand;
 import coterie.cli.admin.TokenCommand;
+import coterie.cli.admin.UpgradeCommand;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
@@ -35,6 +36,7 @@ import coterie.cli.monitor.RingCommand;
 import coterie.cli.monitor.StatusCommand;
 import coterie.cli.monitor.TopCommand;
 import coterie.cli.monitor.VerifyCommand;
+import coterie.cli.node.BootstrapCommand;
 import coterie.cli.node.ConfigCommand;
 import coterie.cli.node.DevCommand;
 import coterie.cli.node.NodeRuntime;
@@ -165,6 +167,7 @@ public final class Main implements Runnable {
     private static List<Object> subcommands() {
         List<Object> builtIn =
                 List.of(
+                        new BootstrapCommand(),
                         new ServeCommand(),
                         new DevCommand(),
                         new GetCommand(),
@@ -198,6 +201,7 @@ public final class Main implements Runnable {
                         new ReplaceCommand(),
                         new SetCommand(),
                         new CancelCommand(),
+                        new UpgradeCommand(),
                         new AcceptLossCommand(),
                         new TrustCommand(),
                         new CompactCommand(),
@@ -266,6 +270,7 @@ public final class Main implements Runnable {
     private static CommandLine commandLine(Object command) {
         CommandLine commandLine = new CommandLine(command);
         switch (command) {
+            case BootstrapCommand _ -> BootstrapCommand.addSettings(commandLine);
             case DevCommand _ -> NodeRuntime.addSettings(commandLine, false);
             case ServeCommand _, ConfigCommand.Check _, ConfigCommand.Print _ ->
                     NodeRuntime.addSettings(commandLine, true);

@@ -38,6 +38,7 @@ import coterie.http.admin.ReportRoutes;
 import coterie.http.admin.StrongKeyGauges;
 import coterie.http.admin.TokenRestoreRoute;
 import coterie.http.admin.TokenRoutes;
+import coterie.http.admin.UpgradeRoutes;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.ApiOperation;
 import coterie.http.edge.Expiry;
@@ -264,6 +265,12 @@ final class RouteTable {
         routes.at("/v1/cluster/members/{id}/trust", on(POST, ADMIN, members::trustCopiedDirectory));
         routes.at("/v1/cluster/cancel", on(POST, ADMIN, whenReady(members::cancel)));
         routes.at("/v1/cluster/accept-loss", on(POST, ADMIN, whenReady(members::acceptLoss)));
+        UpgradeRoutes upgrade =
+                new UpgradeRoutes(dependencies.cluster(), dependencies.changes(), proposer);
+        routes.at(
+                "/v1/cluster/upgrade",
+                on(GET, STATUS, withoutQueryParameters(upgrade::get)),
+                on(POST, ADMIN, whenReady(withoutQueryParameters(upgrade::makeFinal))));
 
         TokenRoutes tokens =
                 new TokenRoutes(dependencies.cluster(), proposer, dependencies.access());

@@ -12,6 +12,7 @@ import coterie.http.edge.ClientLimits;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RpcApi;
+import coterie.http.edge.TrustedProxies;
 import coterie.replication.api.Failure;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.ReportService;
@@ -116,7 +117,8 @@ public final class ApiServer implements AutoCloseable {
                 100,
                 ListRequest.MAX_LIMIT,
                 Duration.ofSeconds(30),
-                Duration.ofMinutes(2));
+                Duration.ofMinutes(2),
+                TrustedProxies.NONE);
     }
 
     public ApiServer(int members, StrongKeys strong, ClientLimits limits, AccessPolicy access) {

@@ -270,6 +270,11 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     }
 
     @Override
+    public boolean runsLatestVersion(NodeId member) {
+        return metadataLog == null || metadataLog.runsLatestVersion(member);
+    }
+
+    @Override
     public MetadataLogView metadataLog() {
         return metadataLog == null ? MetadataLogView.EMPTY : metadataLog.view();
     }

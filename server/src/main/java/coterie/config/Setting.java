@@ -258,6 +258,11 @@ public enum Setting {
             Range.BOOLEAN_DEFAULT_FALSE,
             "whether to reject public names in the Host header, against DNS rebinding; true for"
                     + " dev"),
+    TRUSTED_PROXIES(
+            "connections.trusted-proxies",
+            Topic.SECURITY,
+            Range.describedAs("`ADDRESS[/BITS],…`"),
+            "the IP addresses or networks of proxies whose X-Forwarded-For identifies the client"),
     INSECURE(
             "insecure",
             Topic.SECURITY,
@@ -299,7 +304,8 @@ public enum Setting {
             "upgrade.hold",
             Topic.OPERATION,
             Range.BOOLEAN_DEFAULT_FALSE,
-            "whether to keep an upgrade from becoming final, so that it can be rolled back");
+            "whether to keep an upgrade from becoming final until 'coterie upgrade --finalize',"
+                    + " so that it can be rolled back");
 
     /** The category under which the help text lists a setting. */
     public enum Topic {

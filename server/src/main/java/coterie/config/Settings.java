@@ -1,6 +1,7 @@
 package coterie.config;
 
 import coterie.http.edge.ClientLimits;
+import coterie.http.edge.TrustedProxies;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RepairSettings;
@@ -189,7 +190,18 @@ public record Settings(
                 values.number(Setting.LIMITS_CLIENT_PERCENT),
                 values.number(Setting.LIMITS_LISTING_KEYS),
                 values.duration(Setting.SLOW_TIMEOUT),
-                values.duration(Setting.IDLE_TIMEOUT));
+                values.duration(Setting.IDLE_TIMEOUT),
+                trustedProxies(values));
+    }
+
+    private static TrustedProxies trustedProxies(SettingValues values) {
+        String list = values.sources().text(Setting.TRUSTED_PROXIES);
+        try {
+            return list == null ? TrustedProxies.NONE : TrustedProxies.parse(list);
+        } catch (IllegalArgumentException e) {
+            values.reject(Setting.TRUSTED_PROXIES, String.valueOf(e.getMessage()));
+            return TrustedProxies.NONE;
+        }
     }
 
     private static TelemetrySettings telemetry(SettingValues values) {

@@ -100,8 +100,8 @@ final class SettingsFile {
     }
 
     private @Nullable String text(Setting setting, Value value, String location) {
-        if (setting == Setting.CLUSTER) {
-            return members(value);
+        if (setting == Setting.CLUSTER || setting == Setting.TRUSTED_PROXIES) {
+            return commaSeparated(value);
         }
         if (!(value instanceof Scalar scalar)) {
             return null;
@@ -165,7 +165,7 @@ final class SettingsFile {
      * Converts a string, a mapping, or a list of either to the syntax of {@code --cluster}. Returns
      * null for any other shape.
      */
-    private static @Nullable String members(Value value) {
+    private static @Nullable String commaSeparated(Value value) {
         List<String> members = new ArrayList<>();
         for (Value item : value instanceof Sequence list ? list.items() : List.of(value)) {
             switch (item) {

@@ -42,17 +42,18 @@ import org.slf4j.LoggerFactory;
  * one, and holds the resulting initial state.
  *
  * @param metadataLog the node's state of the metadata log, already saved in the data directory
- * @param isFirstStart whether this start created the node's metadata log instead of resuming from
- *     it
+ * @param isFirstStart whether the node has not run with this metadata log before
  * @param isBootstrapping whether the node bootstraps a cluster now, or began to earlier and has not
  *     yet connected to the other initial members
+ * @param isPrepared whether this is the first start on a directory from {@link InitialMember}
  */
 record Bootstrap(
         ClusterId clusterId,
         MetadataLogFile.Content metadataLog,
         Partitioner partitioner,
         boolean isFirstStart,
-        boolean isBootstrapping) {
+        boolean isBootstrapping,
+        boolean isPrepared) {
 
     /*
      * The metadata log is written before the directory is labelled with the node's id. A node that
@@ -94,8 +95,9 @@ record Bootstrap(
                 clusterId == null
                         ? "data directory "
                                 + identity.dataDirectory()
-                                + " is empty: give --cluster to bootstrap a cluster, or --join to"
-                                + " join a running one"
+                                + " is empty: check that its disk is mounted. Give --join to join"
+                                + " a running cluster, or create a new one with"
+                                + " 'coterie bootstrap --cluster'"
                         : "data directory "
                                 + identity.dataDirectory()
                                 + " has lost its cluster metadata: "
@@ -123,7 +125,7 @@ record Bootstrap(
                 hasNeverConnectedToPeers(
                         storedLog, RunHistoryFile.read(directory.runHistoryFile()));
         Bootstrap resumed =
-                new Bootstrap(clusterId, storedLog, partitioner, false, isBootstrapping);
+                new Bootstrap(clusterId, storedLog, partitioner, false, isBootstrapping, false);
         if (identity.join() != null) {
             LOG.info(
                     "--join is ignored: data directory {} already belongs to the cluster {}",
@@ -138,6 +140,9 @@ record Bootstrap(
         requireConsistentDirectory(identity, directory, metadata.membership());
         requireSameRegion(identity, metadata.membership().member(identity.id()));
         Set<NodeId> listedMembers = identity.initialMembers().keySet();
+        if (listedMembers.isEmpty() && hasNeverRun(directory, storedLog, metadata)) {
+            return new Bootstrap(clusterId, storedLog, partitioner, true, true, true);
+        }
         Set<NodeId> members = metadata.membership().states().keySet();
         Set<NodeId> currentAndFormerPeers = new TreeSet<>(members);
         currentAndFormerPeers.addAll(metadata.membership().formerMembers());
@@ -154,12 +159,24 @@ record Bootstrap(
         if (!listedMembers.equals(initialMembers)
                 && Collections.disjoint(currentAndFormerPeers, listedMembers)) {
             ClusterId otherClusterId = ClusterId.of(listedMembers, partitioner.partitions());
-            return new Bootstrap(otherClusterId, storedLog, partitioner, false, isBootstrapping);
+            return new Bootstrap(
+                    otherClusterId, storedLog, partitioner, false, isBootstrapping, false);
         }
         LOG.warn(
                 "--cluster is used only to locate members: {}",
                 describeDifference(listedMembers, members));
         return resumed;
+    }
+
+    /** The metadata is checked too, because an established member may have lost the other files. */
+    private static boolean hasNeverRun(
+            LockedDirectory directory, MetadataLogFile.Content storedLog, ClusterMetadata metadata)
+            throws StartException {
+        return !storedLog.initialMembers().isEmpty()
+                && metadata.addresses().values().stream()
+                        .allMatch(address -> address.http() == null)
+                && directory.hasMissingShards()
+                && RunHistoryFile.read(directory.runHistoryFile()).localRuns().isEmpty();
     }
 
     /**
@@ -236,7 +253,7 @@ record Bootstrap(
                 "data directory " + identity.dataDirectory() + " is inconsistent: " + detail);
     }
 
-    private static Bootstrap createCluster(
+    static Bootstrap createCluster(
             NodeIdentity identity, Settings settings, LockedDirectory directory)
             throws StartException {
         if (identity.region() != null && !identity.region().equals(Member.HOME_REGION)) {
@@ -284,7 +301,7 @@ record Bootstrap(
         Partitioner partitioner = partitioner(state);
         MetadataLogFile.initialize(directory.metadataLogFile(), content);
         return new Bootstrap(
-                clusterId, content, partitioner, true, !content.initialMembers().isEmpty());
+                clusterId, content, partitioner, true, !content.initialMembers().isEmpty(), false);
     }
 
     private static Partitioner partitioner(LogState state) throws StartException {

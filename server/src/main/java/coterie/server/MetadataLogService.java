@@ -159,7 +159,7 @@ final class MetadataLogService implements MetadataLogListener {
                 metadataLog,
                 loop.environment(),
                 replicaCount,
-                () -> allSupport(ClusterVersion.V0_2, List.of()));
+                () -> metadataLog.allSupport(ClusterVersion.V0_2, List.of()));
     }
 
     /** Returns the latest cluster metadata known to this node. */
@@ -181,7 +181,7 @@ final class MetadataLogService implements MetadataLogListener {
                 .post(() -> {
                     proposals.proposeAddress(ownAddress);
                     proposals.proposeClusterId(
-                            id, () -> allSupport(ClusterVersion.V0_2, List.of()));
+                            id, () -> metadataLog.allSupport(ClusterVersion.V0_2, List.of()));
                     proposals.proposeZone(zone);
                 });
     }
@@ -240,6 +240,15 @@ final class MetadataLogService implements MetadataLogListener {
                         .allMatch(peer ->
                                 peer.acceptedVersion().isAtLeast(version)
                                         || (deadMembers.contains(peer.id()) && !peer.connected()));
+    }
+
+    /** A disconnected member may have been rolled back since its last handshake. */
+    @Override
+    public boolean runsLatestVersion(NodeId member) {
+        return member.equals(self)
+                || transport.peers().stream()
+                        .filter(peer -> peer.id().equals(member) && peer.connected())
+                        .anyMatch(peer -> peer.supportedVersion() == ClusterVersion.LATEST);
     }
 
     @Override

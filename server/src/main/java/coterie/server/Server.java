@@ -78,6 +78,7 @@ public final class Server {
     private final Timeline timeline;
     private final CorruptionWatcher corruptionWatcher;
     private final boolean isFirstStart;
+    private final boolean holdsUpgrade;
     private final NodeSecurity security;
     private final PurgeWatermark purgeWatermark;
     private final @Nullable Spans spans;
@@ -95,6 +96,8 @@ public final class Server {
         this.identity = identity;
         this.settings = settings;
         this.isFirstStart = bootstrap.isFirstStart();
+        // A new cluster has no version to roll back to.
+        this.holdsUpgrade = settings.defersUpgradeFinalization() && !bootstrap.isPrepared();
         ClusterId clusterId = bootstrap.clusterId();
         MetadataLogFile.Content storedLog = bootstrap.metadataLog();
         MemberAddress ownAddress = AdvertisedAddress.of(identity, storedLog, storage.addressFile());
@@ -118,7 +121,7 @@ public final class Server {
                         storedLog,
                         transport,
                         registry,
-                        settings.defersUpgradeFinalization());
+                        holdsUpgrade);
         this.purgeWatermark =
                 new PurgeWatermark(
                         storage.purgeWatermarkFile(),
@@ -334,7 +337,7 @@ public final class Server {
                 runId,
                 PeerSettings.Limits.forMaxValueBytes(settings.limits().valueBytes()),
                 security.authenticator(),
-                settings.defersUpgradeFinalization());
+                holdsUpgrade);
     }
 
     private List<ShardDependencies> createShardDependencies(PrometheusMeterRegistry registry) {

@@ -86,6 +86,35 @@ class ClientLimitsTest {
     }
 
     @Test
+    void onlyClientsOfATrustedProxyHaveTheirOwnShares() {
+        Settings settings =
+                Settings.from(
+                        new SettingSources()
+                                .flag(Setting.LIMITS_CLIENT_PERCENT, "25")
+                                .flag(Setting.LIMITS_CONNECTIONS, "4")
+                                .flag(Setting.LIMITS_REQUESTS, "4")
+                                .flag(Setting.TRUSTED_PROXIES, "127.0.0.1"));
+        String busy = "X-Forwarded-For: 192.0.2.1";
+        try (ApiServer api = new ApiServer(settings.clients(), settings.security().access());
+                RawClient slow = api.client();
+                RawClient proxy = api.client();
+                RawClient untrusted = connectFrom(api, 2)) {
+            slow.send(PUT + busy + "\r\nContent-Length: 9\r\n\r\nhalf");
+            awaitGauge(api, "held.bytes", bytes -> bytes == 9);
+
+            assertProblem(
+                    proxy.request("GET", "/v1/node", busy),
+                    429,
+                    "overloaded",
+                    "address has reached its limit of requests");
+            assertThat(proxy.request("GET", "/v1/node", busy + ", 192.0.2.2").status())
+                    .isEqualTo(200);
+            assertThat(proxy.request("GET", "/v1/node").status()).isEqualTo(200);
+            assertThat(untrusted.request("GET", "/v1/node", busy).status()).isEqualTo(200);
+        }
+    }
+
+    @Test
     void requestCountsTowardsAddressLimitUntilClientDisconnects() {
         try (ApiServer api = serverWith(Setting.LIMITS_REQUESTS, "2");
                 RawClient slow = api.client();

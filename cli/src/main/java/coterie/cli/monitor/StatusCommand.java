@@ -9,6 +9,7 @@ import coterie.cli.output.PlanText;
 import coterie.cli.output.ProgressText;
 import coterie.cli.output.StandardOutput;
 import coterie.cli.output.TextTable;
+import coterie.cli.output.UpgradeText;
 import coterie.http.document.ClusterDocument;
 import coterie.http.document.ClusterDocument.Member;
 import coterie.http.document.ClusterDocument.Transfer;
@@ -78,6 +79,9 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
         backlog(cluster, reports).lines().forEach(console::line);
         forecast(cluster, poll, reports).forEach(console::line);
         console.line(LastBackupLine.of(reports.values()));
+        if (!safety.isMissingNode()) {
+            printPendingUpgrade(console);
+        }
         console.line("");
         new TextTable<>(List.copyOf(reports.values()))
                 .column("STORAGE", NodeDocument::id)
@@ -87,6 +91,17 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
                         node -> PlanText.formatBytes(node.storage().reclaimableBytes()))
                 .lines()
                 .forEach(console::line);
+    }
+
+    private void printPendingUpgrade(StandardOutput console) {
+        try {
+            JsonNode upgrade = client().getJson("/v1/cluster/upgrade");
+            if (!upgrade.path("final").asBoolean(true)) {
+                console.line(UpgradeText.of(upgrade));
+            }
+        } catch (UnreachableException | ProblemException _) {
+            // Nodes before 0.5 lack the route, and the rest of the status is still useful.
+        }
     }
 
     private static void warnIfTooFewPartitions(ClusterDocument cluster) {

@@ -7,6 +7,7 @@ import coterie.telemetry.Logging;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Model.CommandSpec;
@@ -30,6 +31,11 @@ final class NodeOptions {
     private boolean logsJson;
 
     SettingSources sources() {
+        return sources(_ -> {});
+    }
+
+    /** Lets the caller check the file and the environment before flags override them. */
+    SettingSources sources(Consumer<SettingSources> beforeFlags) {
         SettingSources sources = new SettingSources();
         String environment = System.getenv("COTERIE_CONFIG");
         if (file != null || environment != null) {
@@ -37,6 +43,7 @@ final class NodeOptions {
         }
         List<String> warnings = new ArrayList<>(sources.fileWarnings());
         sources.environment(System.getenv(), warnings::add);
+        beforeFlags.accept(sources);
         for (Setting setting : Setting.values()) {
             Object value =
                     command.commandLine()

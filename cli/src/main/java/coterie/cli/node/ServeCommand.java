@@ -21,12 +21,13 @@ import picocli.CommandLine.Mixin;
         name = "serve",
         description = {
             "Runs one node until it receives SIGINT or SIGTERM.",
-            "It prints 'ready URL' when it accepts requests.",
+            "A new node needs 'bootstrap' first, or --join. It prints 'ready URL' when it accepts"
+                    + " requests.",
             "Every setting below can also be given in a file (--config) or in the environment:"
                     + " --storage.shards is storage.shards in the file, and COTERIE_STORAGE_SHARDS in"
                     + " the environment. Options override the environment, which overrides the file."
         },
-        footer = "coterie serve --id n1 --data n1 --cluster n1=127.0.0.1:9101",
+        footer = "coterie serve --id n1 --data n1 --peer 127.0.0.1:9101",
         mixinStandardHelpOptions = true,
         abbreviateSynopsis = true,
         sortOptions = false)

@@ -111,8 +111,8 @@ public final class MetadataProposer {
         } else {
             exchange.sendProblem(
                     Problem.notReady(
-                            "the upgrade is not final yet: every member must run this version"
-                                    + " without upgrade.hold"));
+                            "the upgrade is not final yet: every member must run this version."
+                                    + " With upgrade.hold, then run 'coterie upgrade --finalize'"));
         }
     }
 

@@ -211,7 +211,7 @@ public final class Authentication {
             Credential credential,
             String token,
             Consumer<Credential> onIdentified) {
-        String address = exchange.client().address();
+        String address = exchange.sender().address();
         exchange.request().pause();
         bcryptWorker
                 .executeBlocking(() -> checkUnlessThrottled(address, credential, token), false)
@@ -261,7 +261,7 @@ public final class Authentication {
                 failuresByAddress
                         .asMap()
                         .merge(
-                                exchange.client().address(),
+                                exchange.sender().address(),
                                 1,
                                 (previous, _) -> Math.min(previous, MAX_DELAY_DOUBLINGS) + 1);
         long millis = FIRST_DELAY_MILLIS << (count - 1);

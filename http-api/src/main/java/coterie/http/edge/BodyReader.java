@@ -81,7 +81,7 @@ public final class BodyReader {
         BodyReader[] reader = new BodyReader[1];
         // A body that exceeds the entire quota is rejected as too large,
         // because a retry could never succeed.
-        long quotaBytes = exchange.client().quotas().bytesIn().limit();
+        long quotaBytes = exchange.sender().quotas().bytesIn().limit();
         reader[0] =
                 new BodyReader(
                         exchange,
@@ -190,7 +190,7 @@ public final class BodyReader {
 
     private @Nullable Problem tryGrow(int capacity) {
         Problem rejection =
-                exchange.client().quotas().bytesIn().acquireOrGetRejection(capacity - bytes.length);
+                exchange.sender().quotas().bytesIn().acquireOrGetRejection(capacity - bytes.length);
         if (rejection == null) {
             bytes = Arrays.copyOf(bytes, capacity);
         }
@@ -254,7 +254,7 @@ public final class BodyReader {
 
     /** Stops counting the body against the client's quota. */
     public void release() {
-        exchange.client().quotas().bytesIn().release(bytes.length);
+        exchange.sender().quotas().bytesIn().release(bytes.length);
         bytes = EMPTY;
     }
 

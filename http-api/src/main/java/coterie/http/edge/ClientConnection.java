@@ -6,12 +6,14 @@ import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import io.vertx.core.Future;
+import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.core.net.impl.ConnectionBase;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
@@ -26,8 +28,7 @@ public final class ClientConnection {
             AttributeKey.valueOf("coterie.client");
 
     private final Channel channel;
-    private final String address;
-    private final ClientQuotas.QuotaSet quotas;
+    private final Function<MultiMap, ClientQuotas.Sender> senders;
     private final Duration slowTimeout;
     private @Nullable Problem rejection;
     private final Counter forcedCloses;
@@ -36,18 +37,16 @@ public final class ClientConnection {
 
     ClientConnection(
             Channel channel,
-            String address,
-            ClientQuotas.QuotaSet quotas,
+            Function<MultiMap, ClientQuotas.Sender> senders,
+            Quota headerBytes,
             Duration slowTimeout,
             Counter forcedCloses) {
         this.channel = channel;
-        this.address = address;
-        this.quotas = quotas;
+        this.senders = senders;
         this.slowTimeout = slowTimeout;
         this.forcedCloses = forcedCloses;
         this.headerLimiter =
-                new HeaderMemoryLimiter(
-                        channel, quotas.headerBytes(), slowTimeout, this::forceClose);
+                new HeaderMemoryLimiter(channel, headerBytes, slowTimeout, this::forceClose);
     }
 
     void attach() {
@@ -112,12 +111,9 @@ public final class ClientConnection {
         headerLimiter.onResponded();
     }
 
-    String address() {
-        return address;
-    }
-
-    ClientQuotas.QuotaSet quotas() {
-        return quotas;
+    /** On the connection of a trusted proxy, each request may have another sender. */
+    ClientQuotas.Sender senderOf(HttpServerRequest request) {
+        return senders.apply(request.headers());
     }
 
     public Duration slowTimeout() {

@@ -20,4 +20,5 @@ public record ClientLimits(
         int clientPercent,
         int listingKeys,
         Duration slowTimeout,
-        Duration idleTimeout) {}
+        Duration idleTimeout,
+        TrustedProxies trustedProxies) {}

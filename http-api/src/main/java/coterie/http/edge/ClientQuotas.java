@@ -1,11 +1,14 @@
 package coterie.http.edge;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.Counter;
 import io.netty.channel.Channel;
+import io.vertx.core.MultiMap;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 
 /**
  * Tracks the connections, requests and bytes that clients use, in total and by address.
@@ -31,13 +34,22 @@ final class ClientQuotas {
             Quota bytesIn,
             Quota bytesOut) {}
 
-    private record AddressUsage(QuotaSet quotas, int connections) {}
+    /**
+     * The client that a request counts against.
+     *
+     * @param isForwarded whether a trusted proxy reported the address
+     */
+    record Sender(String address, QuotaSet quotas, boolean isForwarded) {}
 
     private final ClientLimits limits;
     private final int maxValueBytes;
     private final QuotaSet nodeQuotas;
     private final Quota excessConnections = new Quota("connections", MAX_EXCESS_CONNECTIONS);
-    private final Map<String, AddressUsage> usageByAddress = new ConcurrentHashMap<>();
+
+    /** An entry lives as long as a connection or a request refers to it. */
+    private final Cache<String, QuotaSet> quotasByAddress =
+            Caffeine.newBuilder().weakValues().executor(Runnable::run).build();
+
     private final Counter forcedCloses;
 
     /**
@@ -81,39 +93,24 @@ final class ClientQuotas {
     }
 
     private ClientConnection register(Channel channel) {
-        String address =
+        InetAddress peer =
                 channel.remoteAddress() instanceof InetSocketAddress remote
-                        ? remote.getAddress().getHostAddress()
-                        : "";
-        QuotaSet quotas =
-                usageByAddress
-                        .compute(
-                                address,
-                                (_, existing) ->
-                                        existing == null
-                                                ? new AddressUsage(newClientQuotas(), 1)
-                                                : new AddressUsage(
-                                                        existing.quotas(),
-                                                        existing.connections() + 1))
-                        .quotas();
+                        ? remote.getAddress()
+                        : null;
+        Sender direct = sender(peer == null ? "" : peer.getHostAddress(), false);
+        boolean isProxy = peer != null && limits.trustedProxies().contains(peer);
+        // A proxy's connections and unparsed headers belong to all of its clients.
+        QuotaSet quotas = isProxy ? nodeQuotas : direct.quotas();
+        Function<MultiMap, Sender> senders =
+                headers -> isProxy ? forwardedSender(headers, direct) : direct;
         Problem rejection = quotas.connections().acquireOrGetRejection(1);
         ClientConnection client =
-                new ClientConnection(channel, address, quotas, limits.slowTimeout(), forcedCloses);
+                new ClientConnection(
+                        channel, senders, quotas.headerBytes(), limits.slowTimeout(), forcedCloses);
         client.attach();
         if (rejection != null) {
             client.rejectAndClose(rejection);
         }
-        var _ =
-                channel.closeFuture()
-                        .addListener(_ ->
-                                usageByAddress.computeIfPresent(
-                                        address,
-                                        (_, existing) ->
-                                                existing.connections() == 1
-                                                        ? null
-                                                        : new AddressUsage(
-                                                                quotas,
-                                                                existing.connections() - 1)));
         if (rejection == null || excessConnections.acquireOrGetRejection(1) == null) {
             Quota acquiredQuota = rejection == null ? quotas.connections() : excessConnections;
             var _ = channel.closeFuture().addListener(_ -> acquiredQuota.release(1));
@@ -121,6 +118,17 @@ final class ClientQuotas {
             client.forceClose();
         }
         return client;
+    }
+
+    private Sender forwardedSender(MultiMap headers, Sender proxy) {
+        InetAddress client =
+                limits.trustedProxies().clientIn(headers.getAll(TrustedProxies.HEADER));
+        return client == null ? proxy : sender(client.getHostAddress(), true);
+    }
+
+    private Sender sender(String address, boolean isForwarded) {
+        return new Sender(
+                address, quotasByAddress.get(address, _ -> newClientQuotas()), isForwarded);
     }
 
     private QuotaSet newClientQuotas() {

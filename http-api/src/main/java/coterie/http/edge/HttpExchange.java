@@ -59,6 +59,7 @@ public final class HttpExchange implements Completable<Void> {
     private final RequestMeter meter;
     private final RequestTelemetry telemetry;
     private final ClientConnection client;
+    private final ClientQuotas.Sender sender;
     private final BodyFraming framing;
     private final boolean isHead;
     private BiConsumer<HttpExchange, Problem> errorWriter = HttpExchange::sendProblemDocument;
@@ -76,8 +77,9 @@ public final class HttpExchange implements Completable<Void> {
         this.context = ((HttpServerRequestInternal) request).context();
         this.meter = sinks.meter();
         this.client = ClientConnection.forNewRequest(request);
+        this.sender = client.senderOf(request);
         this.framing = new BodyFraming(request, context);
-        this.telemetry = new RequestTelemetry(sinks, request, operation);
+        this.telemetry = new RequestTelemetry(sinks, request, sender, operation);
         this.isHead = request.method().equals(HttpMethod.HEAD);
     }
 
@@ -105,6 +107,10 @@ public final class HttpExchange implements Completable<Void> {
         return client;
     }
 
+    ClientQuotas.Sender sender() {
+        return sender;
+    }
+
     RequestMeter meter() {
         return meter;
     }
@@ -123,7 +129,7 @@ public final class HttpExchange implements Completable<Void> {
      * @throws RequestRejectedException if too many requests are in flight
      */
     void acquireRequestSlot() {
-        Problem rejection = client.quotas().requests().acquireOrGetRejection(1);
+        Problem rejection = sender.quotas().requests().acquireOrGetRejection(1);
         if (rejection != null) {
             throw new RequestRejectedException(rejection);
         }
@@ -167,7 +173,7 @@ public final class HttpExchange implements Completable<Void> {
      * 0 bytes only checks the quota.
      */
     public void requireResponseCapacity() {
-        Problem rejection = client.quotas().bytesOut().acquireOrGetRejection(0);
+        Problem rejection = sender.quotas().bytesOut().acquireOrGetRejection(0);
         if (rejection != null) {
             throw new RequestRejectedException(rejection);
         }
@@ -180,13 +186,13 @@ public final class HttpExchange implements Completable<Void> {
      * @throws RequestRejectedException if there are too many watchers
      */
     public void moveToWatcherQuota(Runnable cleanUp) {
-        Problem rejection = client.quotas().watchers().acquireOrGetRejection(1);
+        Problem rejection = sender.quotas().watchers().acquireOrGetRejection(1);
         if (rejection != null) {
             throw new RequestRejectedException(rejection);
         }
         if (hasRequestSlot) {
             hasRequestSlot = false;
-            client.quotas().requests().release(1);
+            sender.quotas().requests().release(1);
         }
         watcherCleanUp = cleanUp;
         response.closeHandler(_ -> abandon());
@@ -236,7 +242,7 @@ public final class HttpExchange implements Completable<Void> {
             runOnEventLoop(task);
             return;
         }
-        Quota responseQuota = client.quotas().bytesOut();
+        Quota responseQuota = sender.quotas().bytesOut();
         Problem rejection = responseQuota.acquireOrGetRejection(0);
         if (rejection != null) {
             runOnEventLoop(() -> sendProblem(rejection));
@@ -330,7 +336,7 @@ public final class HttpExchange implements Completable<Void> {
         Problem denial = recheckAccess();
         return denial != null || bytes <= SMALL_RESPONSE_BYTES
                 ? denial
-                : client.quotas().bytesOut().acquireOrGetRejection(0);
+                : sender.quotas().bytesOut().acquireOrGetRejection(0);
     }
 
     private void respond(int status, CharSequence contentType, byte[] body) {
@@ -370,7 +376,7 @@ public final class HttpExchange implements Completable<Void> {
         if (!sent.isComplete()) {
             meter.recordResponseQueued();
             unsentBytes = bytes;
-            client.quotas().bytesOut().forceAcquire(bytes);
+            sender.quotas().bytesOut().forceAcquire(bytes);
             sent.onComplete(this);
             if (framing.isMultiplexed()) {
                 client.startSendTimeout(sent, 1 + bytes / CHUNK_BYTES);
@@ -382,7 +388,7 @@ public final class HttpExchange implements Completable<Void> {
     @Override
     public void complete(@Nullable Void unused, @Nullable Throwable failure) {
         meter.recordResponseSent();
-        client.quotas().bytesOut().release(unsentBytes);
+        sender.quotas().bytesOut().release(unsentBytes);
     }
 
     /** Finishes the request without a response, because the client has disconnected. */
@@ -395,10 +401,10 @@ public final class HttpExchange implements Completable<Void> {
         if (!finished) {
             finished = true;
             if (hasRequestSlot) {
-                client.quotas().requests().release(1);
+                sender.quotas().requests().release(1);
             }
             if (watcherCleanUp != null) {
-                client.quotas().watchers().release(1);
+                sender.quotas().watchers().release(1);
                 watcherCleanUp.run();
             }
             client.onResponded();

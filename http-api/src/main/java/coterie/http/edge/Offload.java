@@ -98,7 +98,7 @@ public final class Offload {
             onDone.accept(work);
             return;
         }
-        Quota quota = exchange.client().quotas().bytesOut();
+        Quota quota = exchange.sender().quotas().bytesOut();
         quota.forceAcquire(heldBytes);
         WorkQueue.of(exchange.context())
                 .submit(

@@ -65,7 +65,7 @@ public record RequestFilter(BrowserGuard browserGuard, Authentication authentica
             response.drainHandler(null).closeHandler(null);
             exchange.resume(() -> receive(exchange, endpoint));
         });
-        if (exchange.client().quotas().bytesOut().acquireOrGetRejection(0) != null) {
+        if (exchange.sender().quotas().bytesOut().acquireOrGetRejection(0) != null) {
             exchange.client().forceClose();
         }
     }

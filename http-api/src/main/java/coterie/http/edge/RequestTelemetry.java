@@ -49,6 +49,7 @@ public final class RequestTelemetry {
 
     private final Sinks sinks;
     private final HttpServerRequest request;
+    private final ClientQuotas.Sender sender;
     private ApiOperation operation;
     private final long startedNanos = System.nanoTime();
     private final Spans.@Nullable ActiveSpan span;
@@ -59,9 +60,14 @@ public final class RequestTelemetry {
     private @Nullable RequestTrace trace;
     private @Nullable RequestExplanation explanation;
 
-    RequestTelemetry(Sinks sinks, HttpServerRequest request, ApiOperation operation) {
+    RequestTelemetry(
+            Sinks sinks,
+            HttpServerRequest request,
+            ClientQuotas.Sender sender,
+            ApiOperation operation) {
         this.sinks = sinks;
         this.request = request;
+        this.sender = sender;
         this.operation = operation;
         Spans spans = sinks.spans();
         this.span =
@@ -230,7 +236,9 @@ public final class RequestTelemetry {
                         "caller",
                         caller == null ? "-" : caller.name(),
                         "from",
-                        String.valueOf(request.remoteAddress())));
+                        sender.isForwarded()
+                                ? sender.address()
+                                : String.valueOf(request.remoteAddress())));
         try {
             line.run();
         } finally {

@@ -59,7 +59,7 @@ public final class StreamedResponse {
         if (sent.isComplete()) {
             return;
         }
-        Quota quota = exchange.client().quotas().bytesOut();
+        Quota quota = exchange.sender().quotas().bytesOut();
         unsentBytes += bytes;
         quota.forceAcquire(bytes);
         exchange.meter().recordResponseQueued();

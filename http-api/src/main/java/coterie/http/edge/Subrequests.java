@@ -107,8 +107,8 @@ public final class Subrequests<R extends Subrequests.Result> {
         this.timeoutNanos = timeoutNanos;
         this.requests = requests;
         this.sink = sink;
-        this.requestQuota = exchange.client().quotas().requests();
-        this.responseQuota = exchange.client().quotas().bytesOut();
+        this.requestQuota = exchange.sender().quotas().requests();
+        this.responseQuota = exchange.sender().quotas().bytesOut();
     }
 
     /** Delivers the completed results and starts further requests, as far as the limits allow. */

@@ -10,6 +10,7 @@ import coterie.http.RawClient;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.ClientLimits;
 import coterie.http.edge.Subrequests;
+import coterie.http.edge.TrustedProxies;
 import coterie.replication.api.Failure;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.Command;
@@ -46,7 +47,8 @@ class BatchRouteTest {
                         100,
                         1_000,
                         Duration.ofSeconds(30),
-                        Duration.ofMinutes(2)),
+                        Duration.ofMinutes(2),
+                        TrustedProxies.NONE),
                 new AccessPolicy(Secrets.NONE, false, false));
     }
 

@@ -123,7 +123,8 @@ public sealed interface Failure
             return new NotReady(
                     feature
                             + " is available once the upgrade is final: every member must run"
-                            + " this version without upgrade.hold");
+                            + " this version. With upgrade.hold, then run"
+                            + " 'coterie upgrade --finalize'");
         }
     }
 

@@ -43,4 +43,12 @@ public interface ClusterChanges {
     default boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
         return true;
     }
+
+    /**
+     * Whether the member is connected and supports this node's version, even if it holds the
+     * upgrade.
+     */
+    default boolean runsLatestVersion(NodeId member) {
+        return true;
+    }
 }

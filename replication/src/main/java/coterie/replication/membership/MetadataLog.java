@@ -320,6 +320,11 @@ public final class MetadataLog {
                 || listener.allSupport(version, deadMembers);
     }
 
+    /** See {@link ClusterChanges#runsLatestVersion}. Callable from any thread. */
+    public boolean runsLatestVersion(NodeId member) {
+        return listener.runsLatestVersion(member);
+    }
+
     /** The current leader and voters. Callable from any thread. */
     public MetadataLogView view() {
         return view;

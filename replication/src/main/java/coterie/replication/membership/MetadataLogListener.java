@@ -33,4 +33,9 @@ public interface MetadataLogListener {
     default boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
         return true;
     }
+
+    /** See {@link ClusterChanges#runsLatestVersion}. Callable from any thread. */
+    default boolean runsLatestVersion(NodeId member) {
+        return true;
+    }
 }

@@ -93,14 +93,19 @@ record Greeting(
         return (features & featuresOf(version)) == featuresOf(version);
     }
 
-    /** The newest version to which the node lets the cluster upgrade. */
-    ClusterVersion acceptedVersion() {
-        ClusterVersion accepted = ClusterVersion.V0_1;
+    /** The newest version that the node's release supports. */
+    ClusterVersion supportedVersion() {
+        ClusterVersion supported = ClusterVersion.V0_1;
         for (ClusterVersion version : ClusterVersion.values()) {
-            if (supports(version) && (features & UPGRADE_HOLD_BIT) == 0) {
-                accepted = version;
+            if (supports(version)) {
+                supported = version;
             }
         }
-        return accepted;
+        return supported;
+    }
+
+    /** The newest version to which the node lets the cluster upgrade automatically. */
+    ClusterVersion acceptedVersion() {
+        return (features & UPGRADE_HOLD_BIT) == 0 ? supportedVersion() : ClusterVersion.V0_1;
     }
 }

@@ -205,6 +205,7 @@ final class Peer {
                 greeting == null ? null : greeting.httpAddress(),
                 greeting == null ? List.of() : greeting.incarnations(),
                 greeting == null ? ClusterVersion.V0_1 : greeting.acceptedVersion(),
+                greeting == null ? ClusterVersion.V0_1 : greeting.supportedVersion(),
                 rejection == null ? null : rejection.reason(),
                 rejection == null ? "" : rejection.detail());
     }

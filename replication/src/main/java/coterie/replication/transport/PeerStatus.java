@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param incarnations the incarnations of its storage shards at its last handshake, empty until its
  *     first handshake
  * @param acceptedVersion the newest cluster version that it is known to accept
+ * @param supportedVersion like {@code acceptedVersion}, but regardless of {@code upgrade.hold}
  * @param rejection why it rejected this node's last attempt, or null if it accepted or did not
  *     respond
  * @param rejectionDetail its explanation, for an operator
@@ -30,5 +31,6 @@ public record PeerStatus(
         @Nullable HostPort httpAddress,
         List<Long> incarnations,
         ClusterVersion acceptedVersion,
+        ClusterVersion supportedVersion,
         @Nullable RejectionReason rejection,
         String rejectionDetail) {}

@@ -247,14 +247,15 @@ class MixedClusterTest {
                 assertLocalQuorumsRequireVersion04(cluster.client(0), releasedVersion);
                 restart(cluster, load, 1, releasedClassPath);
                 awaitSafe(cluster);
+                assertThat(finalizeUpgrade(cluster).err()).contains("[n2]", "older than");
                 assertTablesAndExpiryWork(cluster);
                 assertAllKeysReadableAt(cluster, 0, 1, 2, 3);
                 assertNoRestoreWasDetected(cluster);
 
                 restart(cluster, load, 1, null);
                 assertThat(isUpgradeFinal(cluster)).isFalse();
-                cluster.setFlags(2);
-                restart(cluster, load, 2, null);
+                awaitSafe(cluster);
+                finalizeUpgrade(cluster).assertSuccess();
                 await("the upgrade is final", () -> isUpgradeFinal(cluster));
                 assertNoRestoreWasDetected(cluster);
                 assertTablesAndExpiryWork(cluster);
@@ -303,6 +304,10 @@ class MixedClusterTest {
         assertThat(cluster.client(1).get("/metrics").body())
                 .asString(UTF_8)
                 .contains("event=\"folder-rolled-back\"} 0");
+    }
+
+    private static CliResult finalizeUpgrade(PartitionableCluster cluster) {
+        return CliResult.run("upgrade", "--finalize", "--url", cluster.url(0));
     }
 
     private static boolean isUpgradeFinal(PartitionableCluster cluster) {

@@ -2,8 +2,8 @@ package coterie.replication.membership.metadata;
 
 /**
  * The release whose features and formats a cluster uses. It rises once every member runs a newer
- * release without {@code upgrade.hold}, and never falls. Older releases can then neither join the
- * cluster nor open its data directories.
+ * release without {@code upgrade.hold}, or an operator finalizes the upgrade. It never falls. Older
+ * releases can then neither join the cluster nor open its data directories.
  */
 public enum ClusterVersion {
     /** Ordinary keys and ring changes of one member. */
@@ -52,6 +52,11 @@ public enum ClusterVersion {
     /** The data directory format of this version, which older versions reject. */
     public int directoryFormat() {
         return directoryFormat;
+    }
+
+    /** The version as users know it, such as 0.5. */
+    public String label() {
+        return name().substring(1).replace('_', '.');
     }
 
     public boolean isAtLeast(ClusterVersion other) {

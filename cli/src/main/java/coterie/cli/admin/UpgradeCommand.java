@@ -1,0 +1,69 @@
+package coterie.cli.admin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ProblemException;
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.cli.output.StandardOutput;
+import coterie.cli.output.UpgradeText;
+import coterie.replication.membership.metadata.ClusterVersion;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+        name = "upgrade",
+        description = {
+            "Shows the state of a rolling upgrade, or makes it final.",
+            "While a member runs with upgrade.hold, new features wait and nodes can be rolled back."
+        },
+        footer = "coterie upgrade --finalize",
+        mixinStandardHelpOptions = true)
+public final class UpgradeCommand implements Subcommand {
+
+    private static final String PATH = "/v1/cluster/upgrade";
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Option(
+            names = {"--finalize", "--finalise"},
+            description =
+                    "enable the new features, and PERMANENTLY exclude the old version; every"
+                            + " member must be reachable and upgraded")
+    private boolean makesFinal;
+
+    @Override
+    public Integer call() {
+        ApiClient api = client.client();
+        JsonNode upgrade = fetch(api);
+        if (makesFinal) {
+            // A node that is not upgraded yet would report its own version as final.
+            String nodeVersion = upgrade.path("nodeVersion").asText();
+            if (!nodeVersion.equals(ClusterVersion.LATEST.label())) {
+                throw new ProblemException(
+                        "coterie: the node has version %s and this command %s; upgrade both first"
+                                .formatted(nodeVersion, ClusterVersion.LATEST.label()));
+            }
+            upgrade =
+                    api.request("POST", PATH, Map.of(), new byte[0])
+                            .requireSuccess()
+                            .as(JsonNode.class);
+        }
+        try (StandardOutput console = new StandardOutput()) {
+            console.line(UpgradeText.of(upgrade));
+        }
+        return 0;
+    }
+
+    private static JsonNode fetch(ApiClient api) {
+        try {
+            return api.getJson(PATH);
+        } catch (ProblemException e) {
+            throw e.isMissingRoute()
+                    ? new ProblemException("coterie: the node is older than 0.5; upgrade it first")
+                    : e;
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package coterie.cli.admin;
+
+import static coterie.cli.testkit.PartitionableCluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.EmbeddedCluster;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Finalizes an upgrade that every node holds. */
+@Tag("ci")
+@Timeout(120)
+class UpgradeCommandTest {
+
+    @Test
+    void heldUpgradeBecomesFinalOnlyWithEveryMember(@TempDir Path directory) throws Exception {
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(
+                        directory, 3, new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
+            assertThat(cluster.run(0, "status").assertSuccess()).contains("is not final");
+            cluster.stop(2);
+            await("n3 is missed", () -> cluster.run(0, "upgrade").out().contains("upgraded: n3"));
+            CliResult rejected = cluster.run(0, "upgrade", "--finalize");
+            assertThat(rejected.status()).isEqualTo(1);
+            assertThat(rejected.err()).contains("n3", "unreachable");
+
+            cluster.start(2);
+            await("it is final", () -> cluster.run(0, "upgrade", "--finalize").status() == 0);
+
+            assertThat(cluster.run(0, "upgrade", "--finalize").assertSuccess())
+                    .contains("is final");
+            assertThat(cluster.run(0, "status").assertSuccess()).doesNotContain("is not final");
+            cluster.awaitClusterId();
+            await(
+                    "strong keys can expire",
+                    () ->
+                            cluster.run(2, "put", "b", "k", "v", "--strong", "--ttl=1h").status()
+                                    == 0);
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package coterie.http.admin;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import coterie.http.edge.HeaderValues;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Problem;
+import coterie.http.edge.ProblemCode;
+import coterie.http.edge.RequestRejectedException;
+import coterie.replication.membership.ClusterChanges;
+import coterie.replication.membership.ClusterView;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.Command;
+import coterie.ring.NodeId;
+import java.util.List;
+
+/** Handles {@code /v1/cluster/upgrade}: shows the state of an upgrade, and makes it final. */
+public record UpgradeRoutes(
+        ClusterView cluster, ClusterChanges changes, MetadataProposer proposer) {
+
+    /**
+     * The state of the upgrade to the responding node's version.
+     *
+     * @param waitingFor the members that are unreachable or run an older version
+     */
+    public record Document(
+            String clusterVersion,
+            String nodeVersion,
+            @JsonProperty("final") boolean isFinal,
+            List<String> waitingFor) {}
+
+    public void get(HttpExchange exchange) {
+        exchange.sendJson(200, describe(cluster.metadata()));
+    }
+
+    public void makeFinal(HttpExchange exchange) {
+        ClusterMetadata state = cluster.metadata();
+        Document upgrade = describe(state);
+        if (upgrade.isFinal()) {
+            exchange.sendJson(200, upgrade);
+            return;
+        }
+        if (!upgrade.waitingFor().isEmpty()) {
+            throw conflict(
+                    "the members %s are unreachable or older than %s; start, upgrade or remove them"
+                            .formatted(upgrade.waitingFor(), upgrade.nodeVersion()));
+        }
+        if (state.membership().pendingChange() != null) {
+            throw conflict("a ring change is in progress; wait for it, or cancel it");
+        }
+        // The command has no effect in another epoch, whose members were not checked.
+        proposer.propose(
+                exchange,
+                new Command.Upgrade(ClusterVersion.LATEST, state.membership().epoch()),
+                HeaderValues.timeoutNanos(exchange.headers()),
+                "the cluster's version",
+                committed -> {
+                    if (!committed.supports(ClusterVersion.LATEST)) {
+                        throw conflict("the ring changed meanwhile; try again");
+                    }
+                    exchange.sendJson(200, describe(committed));
+                });
+    }
+
+    private Document describe(ClusterMetadata state) {
+        boolean isFinal = state.supports(ClusterVersion.LATEST);
+        List<String> waitingFor =
+                state.membership().states().keySet().stream()
+                        .filter(member -> !isFinal && !isUpgraded(member))
+                        .map(NodeId::value)
+                        .toList();
+        return new Document(
+                state.version().label(), ClusterVersion.LATEST.label(), isFinal, waitingFor);
+    }
+
+    private boolean isUpgraded(NodeId member) {
+        return member.equals(cluster.self())
+                || (cluster.isReachable(member) && changes.runsLatestVersion(member));
+    }
+
+    private static RequestRejectedException conflict(String reason) {
+        return new RequestRejectedException(
+                Problem.of(ProblemCode.CONFLICT, "the upgrade is not final: " + reason));
+    }
+}

@@ -1,0 +1,33 @@
+package coterie.server;
+
+import coterie.config.NodeIdentity;
+import coterie.config.Settings;
+import coterie.storage.lmdb.LockedDirectory;
+
+/** Creates the data directory of a new cluster's member, without starting the node. */
+public final class InitialMember {
+
+    private InitialMember() {}
+
+    /**
+     * Stores the initial members and the partition count, so that the node starts without them.
+     *
+     * @throws StartException if the directory is unusable or already belongs to a node
+     */
+    public static void create(NodeIdentity identity, Settings settings, HostContext host)
+            throws StartException {
+        LockedDirectory directory = LmdbStorage.lock(identity);
+        try {
+            if (directory.node() != null) {
+                throw new StartException(
+                        "data directory %s already belongs to the node %s; start it with 'serve'"
+                                .formatted(identity.dataDirectory(), directory.node()));
+            }
+            Bootstrap bootstrap = Bootstrap.createCluster(identity, settings, directory);
+            LmdbStorage.open(directory, bootstrap, identity, settings, host).unlock();
+        } catch (StartException | RuntimeException e) {
+            LmdbStorage.unlock(directory);
+            throw e;
+        }
+    }
+}
