@@ -3,13 +3,16 @@ apiVersion: v1
 kind: ConfigMap
 metadata: {name: coterie}
 data:
-  # Set "false" once the cluster runs, so that a pod that has lost its volume joins and does not bootstrap.
-  founding: "true"
+  # Leave this off, and use bootstrap.sh. With "true", a pod that has lost its volume would bootstrap again.
+  founding: "false"
   coterie.yaml: |
     secret-file: /run/coterie/secret
     # Fixed when a volume is first used. The default follows the host's cores, not the pod's CPU request.
     storage:
       shards: 2
+    # A new image can be rolled back until you run `coterie upgrade --finalize`.
+    upgrade:
+      hold: true
     log:
       format: json
 ---

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs the node of a StatefulSet's pod. The first three bootstrap the cluster, and later ones join it.
+# Runs the node of a StatefulSet's pod. With an empty volume, it joins the cluster or waits for bootstrap.sh.
 set -eu
 # Process 1 ignores the signals that it does not handle.
 trap 'exit 0' TERM INT
@@ -17,13 +17,17 @@ ca=$(coterie config print | sed -n 's/^tls\.ca: "\(.*\)"  *# .*/\1/p')
 echo "${ca:+${COTERIE_CA:-$ca}}" >"$ca_path_file"
 read_tls
 
-# Sets $contact to a pod that responds, and $members to its view of the cluster.
+# Sets $contact to a pod of a running cluster, and $members to its view of the cluster.
 fetch_members() {
-    for contact in 0 1 2; do
-        [ "$contact" != "$ordinal" ] || continue
+    for pod in 0 1 2; do
+        [ "$pod" != "$ordinal" ] || continue
         members=$(sed -n '1s/^/Authorization: Bearer /p' "$COTERIE_ROOT_TOKEN_FILE" |
             curl -fsS --noproxy '*' --max-time 10 ${ca:+--cacert "$ca"} -H @- \
-                "$scheme://$(host_of "$contact"):$http_port/v1/cluster") && return
+                "$scheme://$(host_of "$pod"):$http_port/v1/cluster") || continue
+        # A new cluster has no leader until bootstrap.sh has run in all three pods.
+        case $members in *'"leader":null'*) continue ;; esac
+        contact=$pod
+        return
     done
     return 1
 }
@@ -35,12 +39,16 @@ id=$(stored_id)
 if [ -z "$id" ] && [ "$ordinal" -lt 3 ] && [ "$FOUNDING" = true ]; then
     id=$POD_NAME
 elif [ -z "$id" ]; then
-    until fetch_members; do
-        echo "coterie: the volume is empty, and no other member responds; retrying" >&2
+    until [ -n "$(stored_id)" ] || fetch_members; do
+        echo "coterie: the volume is empty, and no member with a leader responds; retrying." \
+            "If the cluster is new, run bootstrap.sh" >&2
         # Unlike sleep, wait is interrupted by a trap.
         sleep 5 &
         wait $!
     done
+    id=$(stored_id)
+fi
+if [ -z "$id" ]; then
     # A member at this address has lost its volume, and keeps its id. Ids of former members cannot be reused.
     id=$(printf %s "$members" | tr -d ' \n' | tr '{' '\n' | grep -F "\"peer\":\"$address\"" |
         sed -n 's/^"id":"\([^"]*\)".*/\1/p')
@@ -48,7 +56,7 @@ elif [ -z "$id" ]; then
 fi
 
 if [ "$id" = "$POD_NAME" ] && [ "$FOUNDING" = true ]; then
-    set -- --cluster "$set_name-0=$(host_of 0):9101,$set_name-1=$(host_of 1):9101,$set_name-2=$(host_of 2):9101"
+    set -- --cluster "$(initial_members)"
 else
     set -- --join "$(host_of "$contact"):9101"
 fi

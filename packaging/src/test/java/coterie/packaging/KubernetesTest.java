@@ -186,6 +186,22 @@ class KubernetesTest {
     }
 
     @Test
+    void emptyPodWaitsForTheBootstrapStepAlthoughAnotherPodHasStarted() throws Exception {
+        Shell pod =
+                fakePod("coterie-1")
+                        .with("FOUNDING", manifest("ConfigMap").at("/data/founding").asText())
+                        .with("MEMBERS", "{\"leader\":null}");
+        pod.run("echo 'echo node coterie-1 >coterie.folder' >sleep; chmod +x sleep");
+
+        assertThat(pod.run(commandAt("")))
+                .contains("run bootstrap.sh", "serve --id coterie-1 ")
+                .doesNotContain("--cluster");
+        String command = pod.run("\"$SOURCES/kubernetes/bootstrap.sh\" --partitions 256").strip();
+        assertThat(command).contains("--id coterie-1", "coterie-2=coterie-2.coterie-peers.ns.svc");
+        assertThat(Main.commands().parseArgs(command.split(" ", -1)).errors()).isEmpty();
+    }
+
+    @Test
     void addedPodJoinsWithNodeIdThatIsStoredOnItsVolume() throws Exception {
         NodeIdentity first = startPod(fakePod("coterie-3"));
         assertThat(first.join()).isNotNull();

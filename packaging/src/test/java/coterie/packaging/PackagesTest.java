@@ -183,6 +183,9 @@ class PackagesTest {
                 "mkdir -p root/var/log/"
                         + unit.getProperty("LogsDirectory")
                         + "; sed -i 's, /var, root/var,' root/etc/coterie/*.yaml");
+        shell.run(
+                "\"$LAUNCHER\" bootstrap --config root/etc/coterie/coterie.yaml"
+                        + " --cluster n1=127.0.0.1:9101 --partitions 8");
         assertServes(
                 shell,
                 unit.getProperty("ExecStart")
