@@ -2,7 +2,9 @@ package coterie.server;
 
 import coterie.config.NodeIdentity;
 import coterie.config.Settings;
+import coterie.replication.Node;
 import coterie.replication.membership.metadata.HostPort;
+import coterie.replication.transport.ElapsedTime;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import java.io.IOException;
@@ -44,6 +46,7 @@ public final class LocalCluster {
     private static final int PEER_PORT_OFFSET = 1_000;
     private static final int MAX_PORT_ATTEMPTS = 200;
     private static final int LAST_PORT = 65_535;
+    private static final long POLL_MILLIS = 10;
 
     /** The range from which client ports are chosen if none is configured. */
     private static final int MIN_RANDOM_PORT = 10_000;
@@ -354,6 +357,41 @@ public final class LocalCluster {
             supervisors = Map.copyOf(running);
         }
         supervisors.forEach((id, supervisor) -> supervisor.simulate(changed.seenFrom(id)));
+    }
+
+    /**
+     * Waits until each running node knows which nodes it can reach and, if the cluster is whole,
+     * can serve strict requests. It does not wait for hinted handoff or repair.
+     *
+     * @return false after the timeout
+     */
+    public boolean awaitSettled(Duration timeout) throws InterruptedException {
+        long startNanos = System.nanoTime();
+        while (!nodes().stream().allMatch(this::isSettled)) {
+            if (System.nanoTime() - startNanos > timeout.toNanos()) {
+                return false;
+            }
+            Thread.sleep(POLL_MILLIS);
+        }
+        return true;
+    }
+
+    private boolean isSettled(NodeId id) {
+        Server server = runningServer(id);
+        if (server == null) {
+            return true;
+        }
+        Node node = server.node();
+        boolean isWhole = true;
+        for (NodeId member : node.metadata().membership().states().keySet()) {
+            boolean isReachable =
+                    runningServer(member) != null && !network.seenFrom(id).isBlocked(member);
+            if (identities.containsKey(member) && node.isReachable(member) != isReachable) {
+                return false;
+            }
+            isWhole &= isReachable;
+        }
+        return !isWhole || node.mayServeStrict(ElapsedTime.nanos());
     }
 
     /** Stops all nodes gracefully. */

@@ -88,6 +88,13 @@ public final class DevCommand implements Subcommand {
                             + " deleted on exit)")
     private @Nullable Path data;
 
+    @Option(
+            names = "--exit-on-eof",
+            description =
+                    "exit at the end of standard input, so that the cluster does not outlive the"
+                            + " program that started it")
+    private boolean exitsOnEof;
+
     @Mixin private final NodeOptions options = new NodeOptions();
 
     @Override
@@ -222,9 +229,9 @@ public final class DevCommand implements Subcommand {
 
     /**
      * Returns at the end of standard input, which may be closed from the start. The cluster keeps
-     * running.
+     * running, except with {@code --exit-on-eof}.
      */
-    private static void readCommands(LocalCluster cluster, NodeRuntime.ShutdownHook shutdown) {
+    private void readCommands(LocalCluster cluster, NodeRuntime.ShutdownHook shutdown) {
         try (BufferedReader in =
                 new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
             for (String line = in.readLine(); line != null; line = in.readLine()) {
@@ -241,6 +248,10 @@ public final class DevCommand implements Subcommand {
             System.err.println("coterie: standard input cannot be read: " + e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        } finally {
+            if (exitsOnEof) {
+                shutdown.request();
+            }
         }
     }
 

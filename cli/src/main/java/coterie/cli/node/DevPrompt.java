@@ -16,10 +16,12 @@ import org.jspecify.annotations.Nullable;
 record DevPrompt(LocalCluster cluster) {
 
     static final String COMMANDS =
-            "kill NODE, start NODE, partition NODE|REGION…, heal, delay TIME, status, quit";
+            "kill NODE, start NODE, partition NODE|REGION…, heal, delay TIME, wait, status, quit";
 
     /** The longest round trip between regions that the timeouts allow for. */
     private static final Duration MAX_DELAY = Duration.ofMillis(200);
+
+    private static final Duration WAIT_TIMEOUT = Duration.ofSeconds(60);
 
     /** Returns the text to print. */
     String run(String line) throws InterruptedException {
@@ -40,6 +42,10 @@ record DevPrompt(LocalCluster cluster) {
             case String word when word.equals("delay") && names.size() == 1 ->
                     delay(names.getFirst());
             case String word when word.equals("heal") && names.isEmpty() -> heal();
+            case String word when word.equals("wait") && names.isEmpty() ->
+                    cluster.awaitSettled(WAIT_TIMEOUT)
+                            ? "settled"
+                            : "not settled after " + WAIT_TIMEOUT.toSeconds() + "s";
             case String word when word.equals("status") && names.isEmpty() -> status();
             default -> "commands: " + COMMANDS;
         };

@@ -1,6 +1,5 @@
 package coterie.cli.node;
 
-import static coterie.cli.testkit.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.testkit.CliResult;
@@ -35,9 +34,8 @@ class DevPromptTest {
             assertThat(cluster.run(0, "get", "b", "majority").err()).contains("quorum-not-met");
 
             assertThat(prompt.run("heal")).isEqualTo("healed");
-            await(
-                    "n1 reaches all replicas",
-                    () -> cluster.run(0, "get", "b", "majority", "--r", "all").status() == 0);
+            assertThat(prompt.run("wait")).isEqualTo("settled");
+            cluster.run(0, "get", "b", "majority", "--r", "all").assertSuccess();
         }
     }
 
