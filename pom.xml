@@ -31,6 +31,7 @@
         <module>http-api</module>
         <module>server</module>
         <module>cli</module>
+        <module>junit</module>
         <module>benchmarks</module>
         <module>packaging</module>
     </modules>

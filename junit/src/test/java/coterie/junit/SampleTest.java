@@ -1,0 +1,99 @@
+package coterie.junit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Builds the sample as a user would: outside the checkout, from the jars and their POMs. */
+@Tag("ci")
+class SampleTest {
+
+    private static final Path ROOT = Path.of(System.getProperty("coterie.root"));
+    private static final String VERSION = System.getProperty("coterie.version");
+
+    @TempDir private Path project;
+    @TempDir private Path repository;
+
+    @Test
+    void shoppingCartPassesItsTestsWithoutTheServersLibraries() throws Exception {
+        Path sample = ROOT.resolve("samples/shopping-cart");
+        assertThat(sample.resolve("pom.xml")).content(UTF_8).contains(">" + VERSION + "<");
+        run("cp", "-R", sample + "/pom.xml", sample + "/src", ".");
+        install("coterie", ROOT.resolve("pom.xml"), ".pom");
+        for (String module : List.of("client", "junit")) {
+            String artifact = "coterie-" + module;
+            install(artifact, ROOT.resolve(module + "/pom.xml"), ".pom");
+            install(
+                    artifact,
+                    ROOT.resolve(module + "/target/" + artifact + "-" + VERSION + ".jar"),
+                    ".jar");
+        }
+        linkOtherGroups("");
+        linkOtherGroups("io");
+        try {
+            run(
+                    System.getProperty("build.maven") + "/bin/mvn",
+                    "-B",
+                    "-ntp",
+                    "-Dmaven.repo.local=" + repository,
+                    "test");
+        } finally {
+            // JUnit would log a warning for each link.
+            run("find", repository.toString(), "-type", "l", "-delete");
+        }
+
+        // The report includes the class path.
+        assertThat(project.resolve("target/surefire-reports/TEST-shop.CartsTest.xml"))
+                .content(UTF_8)
+                .contains("tests=\"2\"", "skipped=\"0\"", "/junit-jupiter-api-5.")
+                .doesNotContain("/io/netty/", "/io/vertx/", "/org/slf4j/");
+    }
+
+    private void install(String artifact, Path file, String extension) throws IOException {
+        Path directory =
+                Files.createDirectories(
+                        repository.resolve("io/coterie/" + artifact + "/" + VERSION));
+        Files.copy(file, directory.resolve(artifact + "-" + VERSION + extension));
+    }
+
+    /** Shares the downloads of the developer's repository, but not its Coterie artifacts. */
+    private void linkOtherGroups(String parent) throws IOException {
+        Path downloads = Path.of(System.getProperty("build.repository"));
+        try (Stream<Path> groups = Files.list(downloads.resolve(parent))) {
+            for (Path group : groups.toList()) {
+                Path link = repository.resolve(downloads.relativize(group));
+                if (!Files.exists(link) && !Files.isHidden(group)) {
+                    Files.createSymbolicLink(link, group);
+                }
+            }
+        }
+    }
+
+    private void run(String... command) throws IOException, InterruptedException {
+        Path log = project.resolve("output.log");
+        ProcessBuilder builder =
+                new ProcessBuilder(command)
+                        .directory(project.toFile())
+                        .redirectErrorStream(true)
+                        .redirectOutput(log.toFile());
+        // Maven's own JDK may be older than the one that the nodes need.
+        builder.environment().put("JAVA_HOME", System.getProperty("build.java"));
+        builder.environment().put("JAVA25_HOME", System.getProperty("java.home"));
+        builder.environment().merge("MAVEN_OPTS", " -XX:TieredStopAtLevel=1", String::concat);
+        Process process = builder.start();
+        if (!process.waitFor(5, TimeUnit.MINUTES)) {
+            process.children().forEach(ProcessHandle::destroyForcibly);
+            process.destroyForcibly();
+        }
+        assertThat(process.waitFor()).as("%s", new String(Files.readAllBytes(log), UTF_8)).isZero();
+    }
+}

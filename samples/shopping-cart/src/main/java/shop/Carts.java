@@ -1,0 +1,38 @@
+package shop;
+
+import coterie.client.BlockingMapBucket;
+import coterie.client.Coterie;
+import java.util.Set;
+
+/**
+ * The shopping cart of the Dynamo paper: it accepts changes during failures, and loses none.
+ *
+ * <p>The paper merges divergent carts by their union, so removed items can return. Here a cart is a
+ * set in a Coterie map, which merges removals too.
+ */
+public final class Carts {
+
+    private final BlockingMapBucket carts;
+
+    public Carts(Coterie coterie) {
+        carts = coterie.maps("carts").blocking();
+    }
+
+    public void add(String customer, String item) {
+        // With once(), the client resends the update if its node fails.
+        carts.update(customer, cart -> cart.add("items", item).once());
+    }
+
+    /** If the same item is added concurrently, it stays in the cart. */
+    public void remove(String customer, String item) {
+        var read = carts.getVersioned(customer);
+        if (read.value().isPresent()) {
+            // With seen(), a resent removal cannot undo a later addition.
+            carts.update(customer, cart -> cart.remove("items", item).seen(read).once());
+        }
+    }
+
+    public Set<String> items(String customer) {
+        return carts.get(customer).set("items");
+    }
+}
