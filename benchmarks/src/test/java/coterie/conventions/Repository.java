@@ -38,7 +38,8 @@ final class Repository {
     /** Every Java source of every module, tests included, in the order of their paths. */
     static List<Path> sources() {
         List<Path> sources = new ArrayList<>();
-        for (String module : Stream.concat(MODULES.stream(), Stream.of("packaging")).toList()) {
+        for (String module :
+                Stream.concat(MODULES.stream(), Stream.of("junit", "packaging")).toList()) {
             try (Stream<Path> files = Files.walk(ROOT.resolve(module).resolve("src"))) {
                 files.filter(file -> file.toString().endsWith(".java"))
                         .sorted()
