@@ -15,6 +15,8 @@
     <properties>
         <!-- Applications need not run the nodes' Java. -->
         <jdk.release>17</jdk.release>
+        <!-- Nor their Jackson. docs/java-client.md states this version. -->
+        <jackson.oldest.version>2.15.0</jackson.oldest.version>
     </properties>
 
     <dependencies>
@@ -81,6 +83,37 @@
             <id>ci</id>
             <build>
                 <plugins>
+                    <!-- Runs the same classes again, on the oldest supported Jackson. -->
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-surefire-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <id>oldest-jackson</id>
+                                <goals>
+                                    <goal>test</goal>
+                                </goals>
+                                <configuration>
+                                    <groups>!ci</groups>
+                                    <reportNameSuffix>oldest-jackson</reportNameSuffix>
+                                    <classpathDependencyExcludes>
+                                        <exclude>com.fasterxml.jackson.*:*</exclude>
+                                    </classpathDependencyExcludes>
+                                    <additionalClasspathDependencies>
+                                        <!-- It depends on Jackson's other three jars. -->
+                                        <dependency>
+                                            <groupId>com.fasterxml.jackson.datatype</groupId>
+                                            <artifactId>jackson-datatype-jsr310</artifactId>
+                                            <version>${jackson.oldest.version}</version>
+                                        </dependency>
+                                    </additionalClasspathDependencies>
+                                    <systemPropertyVariables>
+                                        <oldest.jackson>${jackson.oldest.version}</oldest.jackson>
+                                    </systemPropertyVariables>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
                     <!-- Programs written against the released client must still compile and link. -->
                     <plugin>
                         <groupId>com.github.siom79.japicmp</groupId>

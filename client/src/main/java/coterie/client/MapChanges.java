@@ -2,6 +2,7 @@ package coterie.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.RawValue;
 import java.util.UUID;
@@ -28,7 +29,7 @@ public final class MapChanges {
 
     /** Adds to a counter. Concurrent increments all count. */
     public MapChanges increment(String field, long amount) {
-        ObjectNode amounts = json.withObjectProperty("increment");
+        ObjectNode amounts = json.withObject("/increment");
         amounts.put(
                 requireEncodable(field), Math.addExact(amounts.path(field).longValue(), amount));
         return this;
@@ -36,12 +37,12 @@ public final class MapChanges {
 
     /** Adds elements to a set. This wins over a concurrent removal. */
     public MapChanges add(String field, String... elements) {
-        return append(json.withObjectProperty("add"), requireEncodable(field), elements);
+        return append(json.withObject("/add"), requireEncodable(field), elements);
     }
 
     /** Removes elements from a set, if they are present. */
     public MapChanges remove(String field, String... elements) {
-        return append(json.withObjectProperty("remove"), requireEncodable(field), elements);
+        return append(json.withObject("/remove"), requireEncodable(field), elements);
     }
 
     /**
@@ -50,7 +51,7 @@ public final class MapChanges {
     public MapChanges assign(String field, @Nullable Object value) {
         String text =
                 value == null ? "null" : new String(Codec.json(Object.class).encode(value), UTF_8);
-        json.withObjectProperty("assign").putRawValue(requireEncodable(field), new RawValue(text));
+        json.withObject("/assign").putRawValue(requireEncodable(field), new RawValue(text));
         return this;
     }
 
@@ -100,7 +101,10 @@ public final class MapChanges {
 
     private MapChanges append(ObjectNode parent, String name, String... strings) {
         for (String string : strings) {
-            parent.withArrayProperty(name).add(requireEncodable(string));
+            // Jackson 2.15 lacks withArrayProperty, and withArray takes "/a" for a JSON pointer.
+            ArrayNode array =
+                    parent.has(name) ? (ArrayNode) parent.get(name) : parent.putArray(name);
+            array.add(requireEncodable(string));
         }
         return this;
     }
