@@ -1,0 +1,37 @@
+name: Release
+
+on:
+  push:
+    tags: ['v[0-9]*']
+
+# The files are attached to the run. Nothing is published.
+permissions:
+  contents: read
+
+jobs:
+  verify:
+    uses: ./.github/workflows/ci.yml
+
+  build:
+    needs: verify
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+      - run: sudo apt-get -q update && sudo apt-get -q -y install python3-build python3-setuptools python3-wheel
+      - run: packaging/release.sh "${GITHUB_REF_NAME#v}"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: coterie-${{ github.ref_name }}
+          path: target/release/*/*
+          if-no-files-found: error
+          compression-level: 0

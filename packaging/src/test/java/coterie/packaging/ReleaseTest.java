@@ -1,0 +1,87 @@
+package coterie.packaging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Runs the release script in a small repository. A real release checks its own files. */
+@Tag("ci")
+class ReleaseTest {
+
+    @TempDir Path directory;
+    private Shell shell;
+
+    @BeforeEach
+    void createRepository() throws Exception {
+        shell = new Shell(directory);
+        shell.assumeInstalled("git");
+        shell.run(
+                """
+                mkdir packaging clients
+                cp "$SOURCES/release.sh" packaging
+                echo '<version>1.2.0-SNAPSHOT</version>' >pom.xml
+                echo '## 1.2.0 (unreleased)' >CHANGELOG.md
+                echo 'echo "$JAVA_HOME"' >coterie
+                echo 'cat pom.xml; touch "$1/half"; exit 7' >clients/build
+                chmod +x coterie clients/build
+                git init -q
+                git config user.name Test
+                git config user.email test@localhost
+                git add .
+                git commit -qm first
+                """);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    true | --help | usage:
+                    true | v1.2.0 | is not a version
+                    true | 1.2.0-rc.01 | is not a version
+                    true | 1.2.0 nowhere | is not a commit
+                    true | 1.3.0 | pom.xml has version 1.2.0-SNAPSHOT
+                    true | 1.2.0 | needs the heading
+                    touch New.java | 1.2.0-rc.1 | uncommitted changes
+                    mkdir -p target/release/1.2.0 | 1.2.0 | already exists
+                    echo >CHANGELOG.md; git commit -qam next | 1.2.0-rc.1 | no section for 1.2.0
+                    git tag v1.2.0; git commit --allow-empty -qm next | 1.2.0 | v1.2.0 is the tag of
+                    """)
+    void aMistakeIsRejectedBeforeTheBuild(String setup, String arguments, String message)
+            throws Exception {
+        shell.run(setup);
+
+        assertThat(shell.run("packaging/release.sh " + arguments + " || echo status $?"))
+                .contains(message)
+                .endsWith("status 2\n");
+    }
+
+    @Test
+    void theBuildSeesTheNamedCommitWithItsVersionAndLeavesNothingIfItFails() throws Exception {
+        for (String program : new String[] {"mvn", "npm", "python3", "shasum"}) {
+            shell.assumeInstalled(program);
+        }
+        String output =
+                shell.run(
+                        """
+                        echo '## 1.2.0 (2040-01-02)' >CHANGELOG.md
+                        git commit -qam dated
+                        echo later >pom.xml
+                        git commit -qam later
+                        mkdir tmp
+                        TMPDIR=$PWD/tmp packaging/release.sh 1.2.0 HEAD~ || echo status $?
+                        git status --porcelain
+                        """);
+
+        assertThat(output).isEqualTo("<version>1.2.0</version>\nstatus 7\n");
+        assertThat(directory.resolve("tmp")).isEmptyDirectory();
+        assertThat(directory.resolve("target")).doesNotExist();
+    }
+}
