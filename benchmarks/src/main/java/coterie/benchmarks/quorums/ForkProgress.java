@@ -11,13 +11,13 @@ import org.openjdk.jmh.results.IterationResult;
 import org.openjdk.jmh.results.RunResult;
 import org.openjdk.jmh.runner.format.OutputFormat;
 
-/** Replaces JMH's output with a line for each cluster, and passes on the fork's error messages. */
+/** Replaces JMH's output with a line for every 10%, and passes on the fork's error messages. */
 final class ForkProgress implements OutputFormat {
 
     private final String forkLabel;
     private final List<QuorumSchedule.Step> steps;
     private final PrintWriter err;
-    private String lastClusterLabel = "";
+    private int lastPercent = -1;
 
     ForkProgress(String forkLabel, List<QuorumSchedule.Step> steps, PrintWriter err) {
         this.forkLabel = forkLabel;
@@ -27,16 +27,10 @@ final class ForkProgress implements OutputFormat {
 
     @Override
     public void iteration(BenchmarkParams benchmark, IterationParams params, int number) {
-        QuorumCase quorumCase = steps.get(number - 1).quorumCase();
-        String clusterLabel = quorumCase.scenario().label() + ", N = " + quorumCase.setting().n();
-        if (!clusterLabel.equals(lastClusterLabel)) {
-            lastClusterLabel = clusterLabel;
-            println(
-                    forkLabel
-                            + ", "
-                            + 100 * (number - 1) / steps.size()
-                            + "% done: "
-                            + clusterLabel);
+        int percent = 10 * (10 * (number - 1) / steps.size());
+        if (percent != lastPercent) {
+            lastPercent = percent;
+            println(forkLabel + ", " + percent + "% done");
         }
     }
 

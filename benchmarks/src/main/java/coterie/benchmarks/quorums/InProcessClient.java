@@ -53,7 +53,9 @@ final class InProcessClient {
         this.index = index;
         this.clients = clients;
         this.requestCounter = index;
-        this.random = new SplittableRandom(index);
+        // Each run has new clients. With a fixed seed, all runs would pick the same keys and
+        // readers.
+        this.random = new SplittableRandom();
     }
 
     private Server nextNode() {

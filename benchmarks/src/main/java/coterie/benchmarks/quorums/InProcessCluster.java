@@ -50,6 +50,7 @@ final class InProcessCluster implements AutoCloseable {
     private final LatencyInjector latencyInjector;
     private final LocalCluster cluster;
     private final CostKeyspace keyspace;
+    private volatile NodeCondition lastNodeCondition;
 
     private InProcessCluster(ClusterSetup setup, int keys, LinkObserver observer)
             throws StartException, IOException {
@@ -57,12 +58,8 @@ final class InProcessCluster implements AutoCloseable {
         this.directory = TempDirectory.create();
         this.keyspace = new CostKeyspace(keys);
         this.lastNode = new NodeId("n" + setup.nodes());
-        this.latencyInjector =
-                new LatencyInjector(
-                        setup.linkLatency(),
-                        setup.lastNodeCondition() == NodeCondition.SLOW ? lastNode : null,
-                        scheduler,
-                        observer);
+        this.lastNodeCondition = setup.lastNodeCondition();
+        this.latencyInjector = new LatencyInjector(scheduler, observer);
         SettingSources sources =
                 new SettingSources().flag(Setting.STORAGE_DURABILITY, setup.durability());
         int cores = Runtime.getRuntime().availableProcessors();
@@ -104,7 +101,13 @@ final class InProcessCluster implements AutoCloseable {
             cluster.kill(lastNode);
             awaitUnreachable(cluster, lastNode);
         }
-        latencyInjector.enable();
+        setNetwork(setup.linkLatency(), setup.lastNodeCondition());
+    }
+
+    /** Replaces the delays that the cluster started with. It neither kills nor starts a node. */
+    void setNetwork(LatencyProfile links, NodeCondition condition) {
+        lastNodeCondition = condition;
+        latencyInjector.setDelays(links, condition == NodeCondition.SLOW ? lastNode : null);
     }
 
     /**
@@ -148,7 +151,7 @@ final class InProcessCluster implements AutoCloseable {
         for (NodeId id : cluster.nodes()) {
             Server server = cluster.runningServer(id);
             if (server != null
-                    && (setup.lastNodeCondition() == NodeCondition.QUIET || !id.equals(lastNode))) {
+                    && (lastNodeCondition == NodeCondition.QUIET || !id.equals(lastNode))) {
                 nodes.add(server);
             }
         }

@@ -18,36 +18,33 @@ import org.jspecify.annotations.Nullable;
  * messages are reordered as they are over several connections. Gossip, leases and repair are not
  * delayed, because the aim is to measure requests and not to trigger failure detection.
  *
- * <p>Nothing is delayed before {@link #enable}.
+ * <p>Nothing is delayed before {@link #setDelays}.
  */
 final class LatencyInjector implements TransportInterceptor {
 
-    private final DelayDistribution writeDelays;
-    private final DelayDistribution otherDelays;
-    private final @Nullable NodeId slowNode;
+    private record Delays(
+            DelayDistribution writes, DelayDistribution others, @Nullable NodeId slowNode) {}
+
     private final DelayScheduler scheduler;
     private final LinkObserver observer;
-    private volatile boolean isEnabled;
+    private volatile @Nullable Delays delays;
 
     /**
-     * @param slowNode the node whose incoming messages are delayed by an extra {@link
-     *     NodeCondition#SLOW_NANOS}, or null
      * @param observer notified when a message is sent or received
      */
-    LatencyInjector(
-            LatencyProfile linkLatency,
-            @Nullable NodeId slowNode,
-            DelayScheduler scheduler,
-            LinkObserver observer) {
-        this.writeDelays = linkLatency.writeDelays();
-        this.otherDelays = linkLatency.otherDelays();
-        this.slowNode = slowNode;
+    LatencyInjector(DelayScheduler scheduler, LinkObserver observer) {
         this.scheduler = scheduler;
         this.observer = observer;
     }
 
-    void enable() {
-        isEnabled = true;
+    /**
+     * Sets the delays of the messages that are sent from now on.
+     *
+     * @param slowNode the node whose incoming messages are delayed by an extra {@link
+     *     NodeCondition#SLOW_NANOS}, or null
+     */
+    void setDelays(LatencyProfile links, @Nullable NodeId slowNode) {
+        delays = new Delays(links.writeDelays(), links.otherDelays(), slowNode);
     }
 
     @Override
@@ -61,29 +58,34 @@ final class LatencyInjector implements TransportInterceptor {
     }
 
     private long delayNanos(NodeId to, Message message, RandomGenerator random) {
-        DelayDistribution delay = distributionFor(message);
-        if (!isEnabled || delay == null) {
+        Delays current = delays;
+        if (current == null) {
             return 0;
         }
-        return delay.nextNanos(random) + (to.equals(slowNode) ? NodeCondition.SLOW_NANOS : 0);
+        DelayDistribution delay = distributionFor(message, current);
+        if (delay == null) {
+            return 0;
+        }
+        return delay.nextNanos(random)
+                + (to.equals(current.slowNode()) ? NodeCondition.SLOW_NANOS : 0);
     }
 
     /**
      * Returns the delay distribution for a message, or null if it is not part of a read or write.
      */
-    private @Nullable DelayDistribution distributionFor(Message message) {
+    private static @Nullable DelayDistribution distributionFor(Message message, Delays delays) {
         return switch (message) {
             case WriteRequest.Replicate _,
                     WriteRequest.ReplicateDelta _,
                     WriteRequest.ReplicatePatch _,
                     WriteRequest.ForwardWrite _ ->
-                    writeDelays;
+                    delays.writes();
             case PeerRequest.Read _,
                     PeerReply.ReadReply _,
                     PeerReply.Stored _,
                     PeerReply.ForwardReply _,
                     PeerReply.Refused _ ->
-                    otherDelays;
+                    delays.others();
             default -> null;
         };
     }

@@ -115,7 +115,10 @@ public class QuorumBenchmark {
                         .filter(setting -> setting.n() == n)
                         .toList();
         InProcessCluster cluster =
-                InProcessCluster.shared(currentCase().scenario().clusterSetup(n), settings);
+                InProcessCluster.shared(
+                        new ClusterSetup(n, LatencyProfile.NONE, NodeCondition.QUIET, true),
+                        settings);
+        currentCase().scenario().applyTo(cluster);
         client = new InProcessClient(cluster, thread.getThreadIndex(), thread.getThreadCount());
     }
 

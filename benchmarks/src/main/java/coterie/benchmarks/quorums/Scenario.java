@@ -40,7 +40,7 @@ public enum Scenario {
                         + Stream.of(values()).map(Scenario::label).toList());
     }
 
-    ClusterSetup clusterSetup(int nodes) {
-        return new ClusterSetup(nodes, links, lastNodeCondition, true);
+    void applyTo(InProcessCluster cluster) {
+        cluster.setNetwork(links, lastNodeCondition);
     }
 }

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -61,6 +62,35 @@ class QuorumsCommandTest {
                 .doesNotHaveDuplicates()
                 .hasSameElementsAs(visited.subList(9, 18))
                 .isNotEqualTo(visited.subList(9, 18));
+    }
+
+    @Test
+    void everyRoundVisitsAllScenariosAndSettlesAfterEachChange() {
+        List<QuorumSchedule.Step> steps =
+                new QuorumSchedule(
+                                List.of(Scenario.values()),
+                                List.of(new QuorumSetting(3, 2, 2)),
+                                4,
+                                0)
+                        .steps(0);
+
+        for (QuorumWorkload workload : QuorumWorkload.values()) {
+            assertThat(
+                            steps.stream()
+                                    .filter(step ->
+                                            step.isMeasured()
+                                                    && step.quorumCase().workload() == workload)
+                                    .map(step -> step.quorumCase().scenario())
+                                    .gather(Gatherers.windowFixed(Scenario.values().length)))
+                    .hasSize(4)
+                    .allSatisfy(round -> assertThat(round).containsOnly(Scenario.values()));
+        }
+        for (int i = 1; i < steps.size(); i++) {
+            if (steps.get(i).isMeasured()) {
+                assertThat(steps.get(i).quorumCase().scenario())
+                        .isEqualTo(steps.get(i - 1).quorumCase().scenario());
+            }
+        }
     }
 
     @ParameterizedTest
