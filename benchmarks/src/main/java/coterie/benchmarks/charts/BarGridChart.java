@@ -14,15 +14,21 @@ public record BarGridChart(
         List<String> notes,
         List<RowLabel> rows,
         List<String> columns,
-        List<Panel> panels)
+        List<Panel> panels,
+        Style style)
         implements Chart {
 
     private static final int MARGIN = 16;
-    private static final int LABEL_WIDTH = 116;
-    private static final int COLUMN_WIDTH = 82;
-    private static final int BAR_WIDTH = 52;
+    private static final int VALUE_WIDTH = 30;
     private static final int LINE_HEIGHT = 20;
     private static final int MIN_WIDTH = 520;
+
+    /**
+     * The widths of the row labels and of the longest bar, in pixels.
+     *
+     * @param colours each column's index into the palette
+     */
+    public record Style(int labelWidth, int barWidth, List<Integer> colours) {}
 
     /** The name of a row. Consecutive rows of the same group share a heading. */
     public record RowLabel(String group, String name) {}
@@ -71,7 +77,7 @@ public record BarGridChart(
                     draw(
                             svg,
                             panels.get(panel).columns().get(column).get(row),
-                            column,
+                            style.colours().get(column),
                             columnX(panel, column),
                             y);
                 }
@@ -85,10 +91,11 @@ public record BarGridChart(
     }
 
     private int columnX(int panel, int column) {
+        int columnWidth = style.barWidth() + VALUE_WIDTH;
         return MARGIN
-                + LABEL_WIDTH
-                + panel * (columns.size() * COLUMN_WIDTH + MARGIN)
-                + column * COLUMN_WIDTH;
+                + style.labelWidth()
+                + panel * (columns.size() * columnWidth + MARGIN)
+                + column * columnWidth;
     }
 
     private void draw(SvgBuilder svg, Bar bar, int colour, double x, double y) {
@@ -97,7 +104,7 @@ public record BarGridChart(
             svg.text("quiet", Anchor.START, x, y, bar.text());
             return;
         }
-        double scale = BAR_WIDTH / maxValue(bar.unit());
+        double scale = style.barWidth() / maxValue(bar.unit());
         double end = x + scale * bar.maxValue();
         svg.rectangle("fill c" + colour, x, y - 11, Math.max(1, scale * measurement.value()), 14);
         if (measurement.hasSpread()) {

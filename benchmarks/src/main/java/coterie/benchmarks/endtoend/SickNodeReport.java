@@ -112,7 +112,8 @@ record SickNodeReport(List<Sample> samples) {
                         "through the healthy nodes and through all nodes. Lower is better."),
                 distinct(sample -> new RowLabel("Event", sample.event().toString())),
                 SCOPES,
-                distinct(Sample::system).stream().map(this::panel).toList());
+                distinct(Sample::system).stream().map(this::panel).toList(),
+                new BarGridChart.Style(116, 52, List.of(0, 1)));
     }
 
     private Panel panel(SickSystem system) {

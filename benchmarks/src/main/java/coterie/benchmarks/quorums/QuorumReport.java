@@ -15,8 +15,19 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** Presents a comparison of quorum settings as Markdown tables and as a chart. */
+/** Presents a comparison of quorum settings as Markdown tables and as charts. */
 record QuorumReport(QuorumResults results) {
+
+    private static final QuorumSetting DEFAULT_SETTING = new QuorumSetting(3, 2, 2);
+    private static final List<QuorumSetting> SUMMARY_SETTINGS =
+            List.of(
+                    DEFAULT_SETTING,
+                    new QuorumSetting(3, 1, 3),
+                    new QuorumSetting(3, 1, 2),
+                    new QuorumSetting(3, 1, 1));
+
+    /** Two blues for the latencies, and a warning colour for stale reads. */
+    private static final List<Integer> COLOURS = List.of(0, 5, 1);
 
     /** A row of a cost table: the reads or the writes of a setting. */
     private record CostRow(String name, Estimate rate, Estimate p50, Estimate p99, Estimate p999) {}
@@ -104,34 +115,59 @@ record QuorumReport(QuorumResults results) {
                         Formats.twoSignificantDigits(measurement.high()));
     }
 
-    Chart chart() {
+    /** Returns the full chart by name, and the README's summary if its cases were measured. */
+    Map<String, Chart> charts() {
+        Map<String, Chart> charts = new TreeMap<>();
+        charts.put(
+                "chart",
+                chart(
+                        results.scenarios(),
+                        results.settings(),
+                        new BarGridChart.Style(160, 52, COLOURS)));
+        if (results.scenarios().contains(Scenario.SLOW_REPLICA)
+                && results.settings().containsAll(SUMMARY_SETTINGS)) {
+            charts.put(
+                    "summary",
+                    chart(
+                            List.of(Scenario.SLOW_REPLICA),
+                            SUMMARY_SETTINGS,
+                            new BarGridChart.Style(170, 170, COLOURS)));
+        }
+        return charts;
+    }
+
+    private Chart chart(
+            List<Scenario> scenarios, List<QuorumSetting> settings, BarGridChart.Style style) {
         return new BarGridChart(
                 "What R and W trade: latency against stale reads",
                 List.of(
                         "Median latency, and reads that miss a write acknowledged just before.",
-                        "Shorter is better. Whiskers are 95% confidence intervals."),
-                results.settings().stream().map(QuorumReport::label).toList(),
+                        "Strict quorums. Shorter is better. Whiskers are 95% confidence intervals."),
+                settings.stream().map(QuorumReport::label).toList(),
                 List.of("read, ms", "write, ms", "stale, %"),
-                results.scenarios().stream().map(this::panel).toList());
+                scenarios.stream().map(scenario -> panel(scenario, settings)).toList(),
+                style);
     }
 
     private static BarGridChart.RowLabel label(QuorumSetting setting) {
         return new BarGridChart.RowLabel(
                 format("N = %d, W + R %s N", setting.n(), setting.quorumsOverlap() ? ">" : "≤"),
-                format("R = %d, W = %d", setting.r(), setting.w()));
+                format("R = %d, W = %d", setting.r(), setting.w())
+                        + (setting.equals(DEFAULT_SETTING) ? " (default)" : ""));
     }
 
-    private BarGridChart.Panel panel(Scenario scenario) {
+    private BarGridChart.Panel panel(Scenario scenario, List<QuorumSetting> settings) {
         return new BarGridChart.Panel(
                 scenario.title(),
                 List.of(
-                        bars(scenario, QuorumMetric.READ_P50_MS, "ms"),
-                        bars(scenario, QuorumMetric.WRITE_P50_MS, "ms"),
-                        bars(scenario, QuorumMetric.STALE_PERCENT, "%")));
+                        bars(scenario, settings, QuorumMetric.READ_P50_MS, "ms"),
+                        bars(scenario, settings, QuorumMetric.WRITE_P50_MS, "ms"),
+                        bars(scenario, settings, QuorumMetric.STALE_PERCENT, "%")));
     }
 
-    private List<BarGridChart.Bar> bars(Scenario scenario, QuorumMetric metric, String unit) {
-        return results.settings().stream()
+    private List<BarGridChart.Bar> bars(
+            Scenario scenario, List<QuorumSetting> settings, QuorumMetric metric, String unit) {
+        return settings.stream()
                 .map(setting -> results.get(scenario, setting, metric).measurement())
                 .map(measurement ->
                         new BarGridChart.Bar(

@@ -96,7 +96,7 @@ record QuorumResults(List<Estimate> estimates) {
                 .printCsv(estimates, out);
     }
 
-    /** Parses the lines that {@link #csv} wrote. */
+    /** Parses the lines that {@link #csv} wrote. An unknown number of samples may be empty. */
     static QuorumResults parse(List<String> lines) {
         if (lines.size() < 2) {
             throw new IllegalArgumentException("the CSV file has no results");
@@ -118,7 +118,7 @@ record QuorumResults(List<Estimate> estimates) {
                             Double.parseDouble(fields[3]),
                             Double.parseDouble(fields[4]),
                             Double.parseDouble(fields[5])),
-                    Long.parseLong(fields[6]));
+                    fields[6].isEmpty() ? 0 : Long.parseLong(fields[6]));
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(problem, e);
         }

@@ -2,6 +2,7 @@ package coterie.benchmarks.quorums;
 
 import static coterie.benchmarks.harness.Formats.format;
 
+import coterie.benchmarks.charts.Chart;
 import coterie.benchmarks.harness.BenchmarkCommand;
 import coterie.benchmarks.harness.TableOptions;
 import coterie.benchmarks.harness.TempDirectory;
@@ -32,7 +33,7 @@ import picocli.CommandLine.Option;
         sortOptions = false,
         description = {
             "Compares choices of N, R and W by throughput, latency, stale reads and failures"
-                    + " tolerated, in about five minutes.",
+                    + " tolerated, in about six minutes.",
             "It runs real nodes in a JMH fork: on loopback, with link delays, and with one replica"
                     + " that is also 10 ms slower. Failed requests are left out of all figures, and"
                     + " make the exit status 1."
@@ -41,7 +42,6 @@ import picocli.CommandLine.Option;
 public final class QuorumsCommand extends BenchmarkCommand {
 
     private static final String NAME = "quorums";
-    private static final String CHART = "chart";
 
     @Option(
             names = "--settings",
@@ -104,7 +104,7 @@ public final class QuorumsCommand extends BenchmarkCommand {
             names = "--redraw",
             paramLabel = "FILE",
             description =
-                    "Measure nothing. Print the tables of a saved quorums.csv, and draw its chart beside it.")
+                    "Measure nothing. Print the tables of a saved quorums.csv, and draw its charts beside it.")
     private @Nullable Path redraw;
 
     @Mixin private final TableOptions tables = new TableOptions();
@@ -126,7 +126,9 @@ public final class QuorumsCommand extends BenchmarkCommand {
         }
         QuorumReport report = new QuorumReport(QuorumResults.parse(Files.readAllLines(csv)));
         report.markdown(out());
-        report.chart().write(csv.resolveSibling(NAME + "-" + CHART + ".svg"));
+        for (Map.Entry<String, Chart> chart : report.charts().entrySet()) {
+            chart.getValue().write(csv.resolveSibling(NAME + "-" + chart.getKey() + ".svg"));
+        }
         return 0;
     }
 
@@ -148,7 +150,7 @@ public final class QuorumsCommand extends BenchmarkCommand {
                     report.markdown(out);
                 },
                 results::csv,
-                Map.of(CHART, report.chart()));
+                report.charts());
         for (QuorumRun run : measured) {
             if (run.failed() > 0) {
                 err().println(run.failed() + " requests failed in " + run.quorumCase().encode());

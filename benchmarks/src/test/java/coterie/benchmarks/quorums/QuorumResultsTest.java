@@ -62,9 +62,24 @@ class QuorumResultsTest {
 
         assertThat(command.out()).isEqualTo(markdown(results)).contains("28% (25–30)");
         assertThat(Files.readString(directory.resolve("quorums-chart.svg")))
-                .isEqualTo(new QuorumReport(results).chart().svg())
+                .isEqualTo(new QuorumReport(results).charts().get("chart").svg())
                 .contains("class=\"whisker\"")
                 .doesNotContain("NaN");
+        assertThat(directory.resolve("quorums-summary.svg")).doesNotExist();
+    }
+
+    @Test
+    void theManualsChartsShowItsSavedResults() throws IOException {
+        Path diagrams = Path.of(System.getProperty("coterie.root"), "docs/diagrams");
+        QuorumReport report =
+                new QuorumReport(
+                        QuorumResults.parse(Files.readAllLines(diagrams.resolve("quorums.csv"))));
+
+        for (String name : List.of("chart", "summary")) {
+            assertThat(diagrams.resolve("quorums-" + name + ".svg"))
+                    .as("./coterie bench quorums --redraw docs/diagrams/quorums.csv")
+                    .hasContent(report.charts().get(name).svg());
+        }
     }
 
     private static QuorumRun writeRun(double score, long succeeded, long failed) {
