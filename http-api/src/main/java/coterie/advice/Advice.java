@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param wish the requested goal; the name is a released JSON field
  * @param samples the number of sampled writes on which the prediction is based
  * @param settings empty while there are fewer samples than {@code samplesNeeded}
+ * @param recommended the fastest setting that meets the goal and tolerates as many failures as the
+ *     default R and W, or null if there are no settings
  * @param cheapest the setting with the lowest weighted latency that meets the goal, or null if
  *     there are no settings
  * @param warning null unless the cheapest setting tolerates fewer failures than a setting that is
@@ -23,6 +25,7 @@ public record Advice(
         int samples,
         int samplesNeeded,
         List<Setting> settings,
+        @Nullable Setting recommended,
         @Nullable Setting cheapest,
         @Nullable String warning) {
 
@@ -74,20 +77,29 @@ public record Advice(
                         .filter(sample -> sample.stored().size() > 1 && sample.read().size() > 1)
                         .toList();
         List<Setting> settings = samples.size() < MIN_SAMPLES ? List.of() : settings(goal, samples);
-        Setting cheapest =
+        List<Setting> fastestFirst =
                 settings.stream()
                         .filter(setting -> isFreshEnough(setting, goal, samples.size()))
-                        .min(
+                        .sorted(
                                 Comparator.<Setting>comparingDouble(
                                                 setting -> weightedLatency(setting, goal))
                                         .thenComparingInt(setting -> setting.r() + setting.w()))
+                        .toList();
+        Setting cheapest = fastestFirst.isEmpty() ? null : fastestFirst.getFirst();
+        Setting recommended =
+                fastestFirst.stream()
+                        .filter(setting ->
+                                new FaultTolerance(goal.n(), setting.r(), setting.w())
+                                        .isAsTolerantAsMajorities())
+                        .findFirst()
                         .orElse(null);
         String warning =
                 cheapest == null
                         ? null
                         : new FaultTolerance(goal.n(), cheapest.r(), cheapest.w())
                                 .warning(settingsInUse);
-        return new Advice(goal, samples.size(), MIN_SAMPLES, settings, cheapest, warning);
+        return new Advice(
+                goal, samples.size(), MIN_SAMPLES, settings, recommended, cheapest, warning);
     }
 
     private static List<Setting> settings(Goal goal, List<WriteSample> samples) {

@@ -16,6 +16,12 @@ public record FaultTolerance(int n, int r, int w) {
                 n, Math.min(bucket.r().resolve(n), n), Math.min(bucket.w().resolve(n), n));
     }
 
+    /** Whether this setting tolerates every failure that the default R and W do at the same N. */
+    boolean isAsTolerantAsMajorities() {
+        int majority = n / 2 + 1;
+        return warningAgainst(new FaultTolerance(n, majority, majority)) == null;
+    }
+
     /**
      * Returns a warning about the first setting in use that tolerates more failures than this one,
      * or null if there is none.

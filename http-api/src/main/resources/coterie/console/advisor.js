@@ -1,5 +1,5 @@
 // The Advisor view: the staleness and latency that /v1/advice predicts for each R and W in this cluster.
-/** @import {Advice, View} from "./types.js" */
+/** @import {Advice, Setting, View} from "./types.js" */
 import { sendChecked, fetchJson, hasRole, pathOf, queryString } from "./api.js";
 import { taskHandler, card, field, h, latestOnlyLoader, note, options, show, table } from "./dom.js";
 import { TRIAL_BUCKET } from "./trial.js";
@@ -12,8 +12,13 @@ const TRIAL_KEYS = 20;
 /** Nodes cache their reports for at least 500 ms, so new samples do not appear immediately. */
 const REPORT_EXPIRY_WAIT_MILLIS = 600;
 
+/** @param {?Setting=} setting */
+function nameOf(setting) {
+  return setting && `R = ${setting.r}, W = ${setting.w}`;
+}
+
 /** @param {Advice} advice */
-function recommendation({ cheapest, warning, samples, samplesNeeded }) {
+function recommendation({ recommended, cheapest, warning, samples, samplesNeeded }) {
   if (!cheapest) {
     return h(
       "p",
@@ -21,27 +26,26 @@ function recommendation({ cheapest, warning, samples, samplesNeeded }) {
       `No advice yet: ${formatCount(samples, "replicated write")} sampled in the last 15 minutes, and ${samplesNeeded} are needed.`,
     );
   }
+  const fastest = `${nameOf(cheapest)} is the fastest setting that is fresh enough`;
+  const reason = "it is fresh enough, and tolerates as many failures as the default R and W";
   return [
-    h(
-      "p",
-      { class: "answer" },
-      `R = ${cheapest.r}, W = ${cheapest.w} is the fastest setting that is fresh enough`,
-      warning && h("span", { class: "warn" }, `, but ${warning}`),
-      ".",
-    ),
+    recommended && h("p", { class: "answer" }, `${nameOf(recommended)} is recommended: ${reason}.`),
+    h("p", {}, fastest, warning && h("span", { class: "warn" }, `, but ${warning}`), "."),
     note(
       `Based on ${formatCount(samples, "sampled write")}. `,
-      cheapest.overlaps && "R + W > N, so no read is stale with a strict quorum.",
+      recommended?.overlaps && `With ${nameOf(recommended)} and a strict quorum, no read is stale.`,
     ),
   ];
 }
 
 /** @param {Advice} advice */
-function settingsCard({ cheapest, settings }) {
+function settingsCard({ recommended, cheapest, settings }) {
   const rows = settings.map((setting) => [
     [
-      `R = ${setting.r}, W = ${setting.w} `,
-      setting.r === cheapest?.r && setting.w === cheapest.w && h("span", { class: "badge good" }, "fastest"),
+      `${nameOf(setting)} `,
+      nameOf(setting) === nameOf(recommended) && h("span", { class: "badge good" }, "recommended"),
+      " ",
+      nameOf(setting) === nameOf(cheapest) && h("span", { class: "badge" }, "fastest"),
     ],
     setting.overlaps ? "none" : `${formatNumber(setting.stalePercent)} %`,
     `${formatNumber(setting.readP99Millis)} ms`,

@@ -83,8 +83,23 @@ class AdviceTest {
         assertThat(advice.cheapest()).isEqualTo(setting(advice, r, w));
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "0, 60, 50, 1",
+        "0, 99, 50, 2",
+        "18, 99, 50, 1",
+        "18, 99.6, 50, 2",
+        "0, 100, 99, 2"
+    })
+    void recommendedSettingIsFreshEnoughAndAsTolerantAsTheDefault(
+            long afterMillis, double fresh, double reads, int r) {
+        Advice advice = advice(afterMillis, fresh, reads, 200);
+
+        assertThat(advice.recommended()).isEqualTo(setting(advice, r, 2));
+    }
+
     @Test
-    void recommendationWithLowerFaultToleranceHasWarning() {
+    void cheapestSettingWithLowerFaultToleranceHasWarning() {
         String prefix = "it tolerates fewer failures than the current N=3 R=2 W=2: ";
 
         assertThat(advice(0, 99, 50, 200).warning())
@@ -147,6 +162,7 @@ class AdviceTest {
                     Advice delayed = Advice.of(new Advice.Goal(n, 3, 99, 50), samples, List.of());
 
                     assertThat(immediate.settings()).hasSize(n * n);
+                    assertThat(immediate.recommended()).isNotNull();
                     for (Advice.Setting candidate : immediate.settings()) {
                         assertThat(setting(delayed, candidate.r(), candidate.w()).stalePercent())
                                 .isLessThanOrEqualTo(candidate.stalePercent());

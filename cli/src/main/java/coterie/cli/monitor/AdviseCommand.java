@@ -14,7 +14,8 @@ import picocli.CommandLine.Option;
         name = "advise",
         description = {
             "Predicts stale reads and p99 latency for each R and W.",
-            "It uses writes that the cluster has sampled, and names the fastest setting that is fresh enough."
+            "It uses writes that the cluster has sampled, and recommends the fastest setting that is fresh enough"
+                    + " and tolerates as many failures as the default R and W."
         },
         footer = "coterie advise --fresh 99.5 --after 10ms",
         mixinStandardHelpOptions = true)
@@ -73,6 +74,13 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
                             + advice.samplesNeeded()
                             + " are needed");
             return;
+        }
+        Advice.Setting recommended = advice.recommended();
+        // Nodes of 0.4.0 and earlier recommend nothing.
+        if (recommended != null) {
+            console.line(
+                    "R=%s W=%s is recommended: ".formatted(recommended.r(), recommended.w())
+                            + "it is fresh enough, and tolerates as many failures as the default R and W");
         }
         Advice.Goal goal = advice.wish();
         String percent =
