@@ -34,7 +34,7 @@
  * @typedef {{r: number, w: number, overlaps: boolean, stalePercent: number, readP99Millis: number,
  *   writeP99Millis: number, check: ?{predictedPercent: number, sampledPercent: number, samples: number}}} Setting
  * @typedef {{wish: {n: number}, samples: number, samplesNeeded: number, settings: Setting[],
- *   cheapest: ?Setting, warning: ?string}} Advice
+ *   recommended?: ?Setting, cheapest: ?Setting, warning: ?string}} Advice
  * @typedef {{millis: string, from: string, to: ?string, lost: boolean, text: string}} ScenarioStep
  * @typedef {{protocol: string, scenario: string, title: string, lanes: string[], steps: ScenarioStep[],
  *   ending: ScenarioStep[]}} Scenario

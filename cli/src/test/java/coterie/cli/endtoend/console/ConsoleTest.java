@@ -184,16 +184,17 @@ class ConsoleTest extends ConsoleFixture {
 
         browser.type("Required fresh reads (%)", "100");
         browser.press("Advise");
-        browser.awaitText("fastest none");
+        browser.awaitText("R = 2, W = 2 is recommended.*fastest none");
         browser.type("Required fresh reads (%)", "0");
         browser.press("Advise");
         browser.awaitText("R = 1, W = 1 is the fastest [^.]*, but it tolerates fewer failures");
 
         assertThat(cluster.run(2, "advise", "--fresh", "1", "--after", "1s").assertSuccess())
-                .startsWith(
-                        "R=1 W=1 is the cheapest of N=3 with 1 % of the reads fresh 1000 ms after")
+                .startsWith("R=1 W=2 is recommended")
+                .contains(
+                        "\nR=1 W=1 is the cheapest of N=3 with 1 % of the reads fresh 1000 ms after")
                 .containsPattern(
-                        "^.*; but it tolerates fewer failures than the current N=3 R=2 W=2")
+                        "writes; but it tolerates fewer failures than the current N=3 R=2 W=2")
                 .containsPattern("\n3 +3 +0.0 ");
 
         browser.press("Load");
