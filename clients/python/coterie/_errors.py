@@ -1,0 +1,67 @@
+"""The errors, and what a response says about the outcome of a write."""
+
+import httpx
+
+TRANSIENT = (429, 502, 503, 504)
+_PROBLEM = "urn:coterie:problem:"
+
+
+class CoterieError(Exception):
+    """A failed request. If `may_have_applied` is true, the write may have taken effect, or may do so later."""
+
+    def __init__(self, code: str, detail: str, status: int = 0, may_have_applied: bool = False) -> None:
+        super().__init__(code, detail)
+        self.code = code
+        self.detail = detail
+        self.status = status
+        self.may_have_applied = may_have_applied
+
+    def __str__(self) -> str:
+        return f"{self.code}: {self.detail}"
+
+
+class UnavailableError(CoterieError):
+    """The nodes are unreachable, overloaded or without a quorum."""
+
+
+class AccessError(CoterieError):
+    """The access token is missing or invalid, or lacks a role."""
+
+
+class ConflictError(CoterieError):
+    """The request conflicts with the key's type or limits."""
+
+
+class PreconditionFailedError(CoterieError):
+    """A compare-and-set found another version."""
+
+
+class DecodeError(CoterieError):
+    """A stored value cannot be decoded."""
+
+
+_BY_STATUS: dict[int, type[CoterieError]] = {
+    401: AccessError,
+    403: AccessError,
+    409: ConflictError,
+    412: PreconditionFailedError,
+}
+
+
+def problem(response: httpx.Response, is_read: bool, earlier_may_have_applied: bool) -> CoterieError:
+    status = response.status_code
+    try:
+        fields = dict(response.json())
+    except (ValueError, TypeError):
+        fields = {}
+    urn = str(fields.get("type"))
+    code = urn.removeprefix(_PROBLEM) if urn.startswith(_PROBLEM) else f"http-{status}"
+    if "outcome" in fields:
+        unknown = fields["outcome"] != "not-applied"
+    else:
+        unknown = status >= 500 and code not in ("not-ready", "insufficient-storage")
+    # A node checks the request id before the precondition, so a 412 proves that no attempt took effect.
+    unknown = unknown or (earlier_may_have_applied and status != 412)
+    kind = UnavailableError if status in TRANSIENT else _BY_STATUS.get(status, CoterieError)
+    detail = fields.get("detail", "the response is not a Coterie problem document")
+    return kind(code, detail, status, unknown and not is_read)

@@ -1,0 +1,155 @@
+"""The health of the nodes, and the choice between them. Requests start the probes, so an idle client sends nothing."""
+
+import logging
+from collections.abc import Callable, Sequence
+from concurrent.futures import Future
+from math import inf
+from threading import Lock, Thread
+from time import monotonic
+from typing import TypeVar
+
+import httpx
+
+from ._errors import TRANSIENT
+
+T = TypeVar("T")
+LOG = logging.getLogger("coterie")
+
+# Times are in seconds.
+PROBE_TIMEOUT = 3
+PROBE_INTERVAL = 1
+UPGRADE_PROBE_INTERVAL = 60
+SUSPECT_AFTER = 0.1
+FROZEN_AFTER = 1
+READS_PER_HEDGE = 10
+MAX_HEDGE_CREDIT = 100 * READS_PER_HEDGE
+
+
+def in_background(task: Callable[[], T]) -> Future[T]:
+    """Uses a daemon thread, because an executor would delay the program's exit while a node is frozen."""
+    future: Future[T] = Future()
+
+    def run() -> None:
+        try:
+            future.set_result(task())
+        except Exception as error:
+            future.set_exception(error)
+
+    Thread(target=run, name="coterie-request", daemon=True).start()
+    return future
+
+
+class Node:
+    def __init__(self, url: str, http: httpx.Client) -> None:
+        self.url = url.rstrip("/")
+        self.region: str | None = None
+        self.identified = self.failed = self._sick = False
+        self.silent_since = inf
+        self._http = http
+        self._lock = Lock()
+        self._probed_at = -inf
+        self._probe: Future[None] | None = None
+
+    def is_suspect(self) -> bool:
+        return not self.identified or self._sick or monotonic() - self.silent_since > SUSPECT_AFTER
+
+    def is_frozen(self) -> bool:
+        return monotonic() - self.silent_since > FROZEN_AFTER
+
+    def is_down(self) -> bool:
+        return self.failed or self.is_frozen()
+
+    def probe(self, at_most_every: float = 0) -> Future[None]:
+        with self._lock:
+            if self._probe is None or (self._probe.done() and monotonic() - self._probed_at >= at_most_every):
+                self._probed_at = monotonic()
+                self.silent_since = min(self.silent_since, self._probed_at)
+                self._probe = in_background(self._run_probe)
+            return self._probe
+
+    def _run_probe(self) -> None:
+        try:
+            response = self._http.get(self.url + "/health/ready", timeout=PROBE_TIMEOUT)
+        except Exception:
+            self.failed = True
+            raise
+        self.silent_since = inf
+        self.failed = response.status_code in TRANSIENT
+        if not self.failed:
+            self.region = response.headers.get("Coterie-Region")
+            self._sick = response.headers.get("Coterie-Health", "healthy") != "healthy"
+            self.identified = True
+
+
+class NodeSelector:
+    def __init__(self, nodes: Sequence[Node], region: str | None, fail_over: bool) -> None:
+        self.uses_probes = len(nodes) > 1 or region is not None
+        self._nodes = nodes
+        self._region = region
+        self._fail_over = fail_over
+        self._first_used: Node | None = None
+        self._warned = False
+
+    def unidentified(self) -> list[Node]:
+        """The nodes whose region is unknown. Call this before `choose`, because a probe may end in between."""
+        return [node for node in self._nodes if self.uses_probes and not node.identified]
+
+    def choose(self, turn: int, tried: list[Node]) -> Node | None:
+        """Returns the best node, even if it is down, or None if all are in other regions."""
+        if not self.uses_probes:
+            return self._nodes[0]
+        for node in self._nodes:
+            if node.failed or node.is_suspect():
+                node.probe(PROBE_INTERVAL)
+            elif node.region is None:
+                node.probe(UPGRADE_PROBE_INTERVAL)
+        if self._region is None and self._first_used is None:
+            first = next((node for node in self._nodes if not node.failed), None)
+            if first and not first.identified:
+                return first
+            self._first_used = self._first_used or first
+        penalties = {
+            node: (node.is_down(), self._is_remote(node), tried.count(node), node.is_suspect())
+            for node in self._nodes
+            if self._fail_over or not self._is_remote(node)
+        }
+        if len(penalties) < len(self._nodes) and self._region is None and not self._warned:
+            self._warned = True
+            LOG.warning("%s; set region or fail_over_to_other_regions", self.describe_regions())
+        lowest = min(penalties.values(), default=None)
+        best = [node for node, penalty in penalties.items() if penalty == lowest]
+        return best[turn % len(best)] if best else None
+
+    def describe_regions(self) -> str:
+        remote = ", ".join(f"{node.url} is in '{node.region}'" for node in self._nodes if self._is_remote(node))
+        return f"only the region '{self._own_region()}' is used, but {remote}"
+
+    def _own_region(self) -> str | None:
+        return self._first_used.region if self._first_used else self._region
+
+    def _is_remote(self, node: Node) -> bool:
+        return self._own_region() is not None and node.region not in (None, self._own_region())
+
+
+class HedgeBudget:
+    """Decides when a read is slow, and keeps hedging from doubling the load of a slow cluster."""
+
+    def __init__(self) -> None:
+        self._lock = Lock()
+        self._credit = MAX_HEDGE_CREDIT
+        self._mean = 0.0
+
+    def on_read(self, latency: float) -> None:
+        with self._lock:
+            self._credit = min(self._credit + 1, MAX_HEDGE_CREDIT)
+            self._mean += (min(latency, 1) - self._mean) / 32
+
+    def delay(self) -> float:
+        return max(0.05, min(4 * self._mean, 1))
+
+    def try_hedge(self) -> bool:
+        with self._lock:
+            if self._credit < READS_PER_HEDGE:
+                return False
+            self._credit -= READS_PER_HEDGE
+            return True

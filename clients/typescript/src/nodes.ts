@@ -1,0 +1,149 @@
+import { isTransient } from "./errors.js";
+import { exchange, type Fetch } from "./http.js";
+
+const PROBE_TIMEOUT_MS = 3000;
+const PROBE_INTERVAL_MS = 1000;
+const UPGRADE_PROBE_INTERVAL_MS = 60_000;
+const SUSPECT_AFTER_MS = 100;
+const FROZEN_AFTER_MS = 1000;
+const READS_PER_HEDGE = 10;
+const MAX_HEDGE_CREDIT = 100 * READS_PER_HEDGE;
+
+// Each penalty outweighs all smaller ones.
+const BUSY = 1;
+const SUSPECT = 2;
+const PER_ATTEMPT = 4;
+const REMOTE = 2 ** 41;
+const DOWN = 2 ** 42;
+
+/** A node's address and health. */
+export class Node {
+  region: string | undefined;
+  isIdentified = false;
+  hasFailed = false;
+  inFlight = 0;
+  silentSince = Infinity;
+  private isSick = false;
+  private probedAt = -Infinity;
+  private probing: Promise<Error | undefined> | undefined;
+
+  constructor(
+    readonly url: string,
+    private readonly fetch: Fetch,
+  ) {}
+
+  get isSuspect(): boolean {
+    return !this.isIdentified || this.isSick || performance.now() - this.silentSince > SUSPECT_AFTER_MS;
+  }
+
+  get isFrozen(): boolean {
+    return performance.now() - this.silentSince > FROZEN_AFTER_MS;
+  }
+
+  get isDown(): boolean {
+    return this.hasFailed || this.isFrozen;
+  }
+
+  probeAtMostEvery(intervalMs: number): void {
+    if (performance.now() - this.probedAt >= intervalMs) void this.probe();
+  }
+
+  /** Resolves to the reason if the node does not respond. */
+  probe(): Promise<Error | undefined> {
+    this.probing ??= this.runProbe();
+    return this.probing;
+  }
+
+  private async runProbe(): Promise<Error | undefined> {
+    this.probedAt = performance.now();
+    this.silentSince = Math.min(this.silentSince, this.probedAt);
+    const reply = await exchange(this.fetch, `${this.url}/health/ready`, {}, PROBE_TIMEOUT_MS);
+    this.probing = undefined;
+    this.hasFailed = reply instanceof Error || isTransient(reply.status);
+    if (reply instanceof Error) return reply;
+    this.silentSince = Infinity;
+    if (!this.hasFailed) {
+      this.region = reply.headers.get("Coterie-Region") ?? undefined;
+      this.isSick = (reply.headers.get("Coterie-Health") ?? "healthy") !== "healthy";
+      this.isIdentified = true;
+    }
+    return undefined;
+  }
+}
+
+/** Chooses the node for each attempt. Requests start the probes, so an idle client sends nothing. */
+export class NodeSelector {
+  readonly usesProbes: boolean;
+  private firstUsed: Node | undefined;
+  private hasWarned = false;
+
+  constructor(
+    private readonly nodes: Node[],
+    private readonly region: string | undefined,
+    private readonly failsOver: boolean,
+    private readonly maxConnections: number,
+  ) {
+    this.usesProbes = nodes.length > 1 || region !== undefined;
+  }
+
+  /** Returns the best node, even if it is down, or nothing if all are in other regions. */
+  choose(turn: number, tried: Node[]): Node | undefined {
+    if (!this.usesProbes) return this.nodes[0];
+    for (const node of this.nodes) {
+      if (node.hasFailed || node.isSuspect) node.probeAtMostEvery(PROBE_INTERVAL_MS);
+      else if (!node.region) node.probeAtMostEvery(UPGRADE_PROBE_INTERVAL_MS);
+    }
+    if (!this.region && !this.firstUsed) {
+      const first = this.nodes.find((node) => !node.hasFailed);
+      if (first && !first.isIdentified) return first;
+      this.firstUsed = first;
+    }
+    const local = this.nodes.filter((node) => !this.isRemote(node));
+    const allowed = this.failsOver ? this.nodes : local;
+    if (allowed.length < this.nodes.length && !this.region && !this.hasWarned) {
+      this.hasWarned = true;
+      console.warn(`coterie: ${this.describeRegions()}; set region or failOverToOtherRegions`);
+    }
+    const penalties = allowed.map(
+      (node) =>
+        (node.isDown ? DOWN : node.isSuspect ? SUSPECT : 0) +
+        (this.isRemote(node) ? REMOTE : 0) +
+        PER_ATTEMPT * tried.filter((other) => other === node).length +
+        (node.inFlight < this.maxConnections / local.length ? 0 : BUSY),
+    );
+    const lowest = Math.min(...penalties);
+    const best = allowed.filter((_, index) => penalties[index] === lowest);
+    return best[turn % best.length];
+  }
+
+  describeRegions(): string {
+    const remote = this.nodes.filter((node) => this.isRemote(node)).map((node) => `${node.url} is in '${node.region}'`);
+    return `only the region '${this.region ?? this.firstUsed?.region}' is used, but ${remote.join(", ")}`;
+  }
+
+  private isRemote(node: Node): boolean {
+    const own = this.region ?? this.firstUsed?.region;
+    return own !== undefined && node.region !== undefined && node.region !== own;
+  }
+}
+
+/** Decides when a read is slow, and keeps hedging from doubling the load of a slow cluster. */
+export class HedgeBudget {
+  private credit = MAX_HEDGE_CREDIT;
+  private meanMs = 0;
+
+  onRead(latencyMs: number): void {
+    this.credit = Math.min(this.credit + 1, MAX_HEDGE_CREDIT);
+    this.meanMs += (Math.min(latencyMs, 1000) - this.meanMs) / 32;
+  }
+
+  get delayMs(): number {
+    return Math.max(50, Math.min(4 * this.meanMs, 1000));
+  }
+
+  tryHedge(): boolean {
+    if (this.credit < READS_PER_HEDGE) return false;
+    this.credit -= READS_PER_HEDGE;
+    return true;
+  }
+}
