@@ -69,6 +69,8 @@ class _Keys(ABC, Generic[T]):
         try:
             found = list(siblings(response))
             values = [self._decode(sibling) for sibling in found]
+        except ConflictError:
+            raise
         except Exception as cause:
             raise DecodeError("undecodable", f"a value of '{key}' in '{self.name}': {cause}") from cause
         value = reduce(self._merge, values) if values else None
@@ -294,6 +296,6 @@ class MapBucket(_Keys[MapValue]):
 
     def _decode(self, sibling: Sibling) -> MapValue:
         if not sibling.is_map:
-            raise ValueError("it is not a map")
+            raise ConflictError("conflict", "the key has a plain value, not a map", 409)
         sections = JSON.decode(sibling.body)
         return MapValue(**{field.name: sections[field.name] for field in fields(MapValue) if field.name in sections})

@@ -45,6 +45,7 @@ _BY_STATUS: dict[int, type[CoterieError]] = {
     403: AccessError,
     409: ConflictError,
     412: PreconditionFailedError,
+    **dict.fromkeys(TRANSIENT, UnavailableError),
 }
 
 
@@ -62,6 +63,6 @@ def problem(response: httpx.Response, is_read: bool, earlier_may_have_applied: b
         unknown = status >= 500 and code not in ("not-ready", "insufficient-storage")
     # A node checks the request id before the precondition, so a 412 proves that no attempt took effect.
     unknown = unknown or (earlier_may_have_applied and status != 412)
-    kind = UnavailableError if status in TRANSIENT else _BY_STATUS.get(status, CoterieError)
+    kind = _BY_STATUS.get(status, CoterieError)
     detail = fields.get("detail", "the response is not a Coterie problem document")
     return kind(code, detail, status, unknown and not is_read)

@@ -148,6 +148,7 @@ abstract class Keys<T> {
     try {
       return decode();
     } catch (cause) {
+      if (cause instanceof ConflictError) throw cause;
       throw new DecodeError("undecodable", `${what} in '${this.name}': ${cause}`, 0, false, cause);
     }
   }
@@ -319,7 +320,7 @@ export class MapBucket extends Keys<MapValue> {
   }
 
   protected decode(sibling: Sibling): MapValue {
-    if (!sibling.isMap) throw new TypeError("it is not a map");
+    if (!sibling.isMap) throw new ConflictError("conflict", "the key has a plain value, not a map", 409);
     return { counters: {}, sets: {}, registers: {}, flags: [], ...json<Partial<MapValue>>().decode(sibling.body) };
   }
 }

@@ -161,7 +161,7 @@ class DocumentationExamplesTest {
                 new EmbeddedCluster(dir.resolve("data"), 3, new SettingSources())
                         .awaitClusterId()) {
             cluster.run(0, "put", "lists", "ann", "[\"milk\"]", "--json").assertSuccess();
-            cluster.run(0, "put", "lists", "ann", "[\"rice\"]", "--json").assertSuccess();
+            cluster.run(0, "put", "lists", "ann", "[\"rice\"]").assertSuccess();
             Files.writeString(
                     dir.resolve(file), example.replace("http://127.0.0.1:8101", cluster.url(0)));
 

@@ -1,0 +1,257 @@
+package coterie.cli.endtoend.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
+import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.PartitionableCluster;
+import coterie.replication.transport.TestCertificateAuthority;
+import io.netty.pkitesting.X509Bundle;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Runs {@code clients/scenarios.txt} with all three clients at once. The Python and TypeScript
+ * clients are installed from their packages, outside the checkout.
+ */
+@Tag("ci")
+@Timeout(120)
+class ClientScenariosTest {
+
+    private static final Path ROOT =
+            Path.of(Objects.requireNonNull(System.getProperty("coterie.root")));
+    private static final String PYTHON =
+            Objects.requireNonNullElse(System.getenv("PYTHON"), "/usr/bin/python3");
+
+    private static final String INSTALL =
+            """
+            "$CLIENTS/build" packages
+            cp "$CLIENTS"/python/test/*.py "$CLIENTS"/typescript/test/*.ts .
+            "$PYTHON" -m pip install --quiet --no-index --no-deps --target site packages/*.whl
+            test -f site/coterie/py.typed
+            echo '{"type":"module"}' >package.json
+            npm install --offline --no-audit --no-fund ./packages/*.tgz
+            tools=$CLIENTS/typescript/node_modules
+            "$tools/.bin/tsc" --strict --module nodenext --skipLibCheck --typeRoots "$tools/@types" --types node *.ts
+            """;
+
+    @TempDir private static Path directory;
+
+    private static final Deque<AutoCloseable> resources = new ArrayDeque<>();
+    private static final List<ScenarioClient> clients = new ArrayList<>();
+    private static final Map<String, String> variables = new HashMap<>();
+    private static final ExecutorService threads = Executors.newCachedThreadPool();
+    private static PartitionableCluster cluster;
+
+    private interface Action {
+        void run(ScenarioClient client) throws Exception;
+    }
+
+    @BeforeAll
+    @Timeout(300)
+    static void installClientsAndStartNodes() throws Exception {
+        assumeTrue(
+                System.getenv("CI") != null
+                        || shell("command -v npm; \"$PYTHON\" -c 'import build, httpx, pip, wheel'")
+                                        .start()
+                                        .waitFor()
+                                == 0,
+                "npm or a Python package is not installed");
+        Future<?> installation = threads.submit(() -> assertSucceeds(INSTALL));
+        cluster = new PartitionableCluster(directory, 3);
+        resources.push(cluster);
+        cluster.startAll();
+        String urls = String.join(",", cluster.url(0), cluster.url(1), cluster.url(2));
+        variables.put("NODES", urls);
+        variables.put("NODE1", cluster.url(0));
+        startSecureNode();
+        startUntrustedServer();
+        installation.get();
+
+        JavaDriver java = new JavaDriver(urls);
+        resources.push(java);
+        clients.add(new ScenarioClient("java", java::run, variables));
+        startDriver("python", "exec \"$PYTHON\" -X utf8 driver.py");
+        startDriver("typescript", "NODE_EXTRA_CA_CERTS=ca exec node driver.js");
+        clients.forEach(resources::push);
+    }
+
+    private static void startSecureNode() throws Exception {
+        TestCertificateAuthority issuer = TestCertificateAuthority.named("nodes");
+        X509Bundle certificate = issuer.issueCertificate("n1");
+        String ca = write("ca", issuer.root().getCertificatePEM());
+        PartitionableCluster node =
+                new PartitionableCluster(
+                        Files.createDirectory(directory.resolve("secure")),
+                        1,
+                        "--tls.cert=" + write("cert", certificate.getCertificatePathPEM()),
+                        "--tls.key=" + write("key", certificate.getPrivateKeyPEM()),
+                        "--tls.ca=" + ca);
+        resources.push(node);
+        String url = node.startAll().url(0).replace("http:", "https:");
+        CliResult token =
+                CliResult.run("token", "create", "ops", "--role=admin", "--url", url, "--ca", ca);
+        variables.putAll(Map.of("SECURE", url, "CA", ca, "TOKEN", token.assertSuccess().strip()));
+    }
+
+    private static void startUntrustedServer() throws Exception {
+        X509Bundle certificate = TestCertificateAuthority.named("other").issueCertificate("n1");
+        SSLContext tls = SSLContext.getInstance("TLS");
+        tls.init(certificate.toKeyManagerFactory().getKeyManagers(), null, null);
+        HttpsServer server =
+                HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.setHttpsConfigurator(new HttpsConfigurator(tls));
+        server.setExecutor(threads);
+        server.start();
+        resources.push(() -> server.stop(0));
+        variables.put("UNTRUSTED", "https://127.0.0.1:" + server.getAddress().getPort());
+    }
+
+    private static String write(String name, String text) throws IOException {
+        return Files.writeString(directory.resolve(name), text).toString();
+    }
+
+    private static void startDriver(String language, String command) throws IOException {
+        ProcessBuilder builder = shell(command);
+        builder.environment().put("COTERIE_URL", variables.get("NODES"));
+        Process process = builder.start();
+        resources.push(process::destroyForcibly);
+        threads.execute(() ->
+                process.errorReader(StandardCharsets.UTF_8)
+                        .lines()
+                        .forEach(line -> System.err.println(language + ": " + line)));
+        ScenarioClient.Driver driver =
+                step -> {
+                    process.outputWriter(StandardCharsets.UTF_8).append(step + "\n").flush();
+                    return process.inputReader(StandardCharsets.UTF_8).readLine();
+                };
+        clients.add(new ScenarioClient(language, driver, variables));
+    }
+
+    private static ProcessBuilder shell(String script) {
+        ProcessBuilder builder =
+                new ProcessBuilder("bash", "-ec", script).directory(directory.toFile());
+        builder.environment()
+                .putAll(
+                        Map.of(
+                                "CLIENTS",
+                                ROOT + "/clients",
+                                "PYTHON",
+                                PYTHON,
+                                "PYTHONPATH",
+                                "site"));
+        return builder;
+    }
+
+    private static void assertSucceeds(String script) {
+        try {
+            Process process = shell(script).redirectErrorStream(true).start();
+            String output =
+                    new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            assertThat(process.onExit().join().exitValue()).as(output).isZero();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @AfterAll
+    static void stopEverything() throws Exception {
+        while (!resources.isEmpty()) {
+            resources.pop().close();
+        }
+        threads.shutdownNow();
+    }
+
+    static Stream<Named<List<String>>> scenarios() throws IOException {
+        return Stream.of(Files.readString(ROOT.resolve("clients/scenarios.txt")).split("\n= ", -1))
+                .skip(1)
+                .map(text -> text.strip().lines().toList())
+                .map(lines -> Named.of(lines.getFirst(), lines.subList(1, lines.size())));
+    }
+
+    @ParameterizedTest
+    @MethodSource("scenarios")
+    void everyClientPasses(List<String> steps) throws Exception {
+        withEachClient(ScenarioClient::beginScenario);
+        for (String step : steps) {
+            run(step);
+        }
+    }
+
+    @Test
+    void badInputIsRejected() {
+        assertSucceeds("\"$PYTHON\" inputs.py; node inputs.js");
+    }
+
+    @Test
+    void theManualShowsTheTestedCarts() throws IOException {
+        assertThat(Files.readString(ROOT.resolve("docs/other-languages.md")))
+                .contains(Files.readString(directory.resolve("cart.py")))
+                .contains(Files.readString(directory.resolve("cart.ts")));
+    }
+
+    private static void run(String step) throws Exception {
+        String[] words = step.split(" ", 2);
+        switch (words[0]) {
+            case "kill" -> cluster.kill(Integer.parseInt(words[1]) - 1);
+            case "start" -> cluster.start(Integer.parseInt(words[1]) - 1);
+            case "freeze" -> cluster.process(Integer.parseInt(words[1]) - 1).pause();
+            case "resume" -> cluster.process(Integer.parseInt(words[1]) - 1).resume();
+            case "during" -> {
+                String[] faultAndSteps = words[1].split(": ", 2);
+                CountDownLatch running = new CountDownLatch(clients.size());
+                Future<?> fault =
+                        threads.submit(() -> {
+                            running.await();
+                            run(faultAndSteps[0]);
+                            return null;
+                        });
+                withEachClient(client -> client.repeat(faultAndSteps[1], running, fault));
+                fault.get();
+            }
+            default -> withEachClient(client -> client.check(step));
+        }
+    }
+
+    private static void withEachClient(Action action) throws InterruptedException {
+        List<Callable<ScenarioClient>> tasks = new ArrayList<>();
+        for (ScenarioClient client : clients) {
+            tasks.add(() -> {
+                action.run(client);
+                return client;
+            });
+        }
+        assertAll(threads.invokeAll(tasks).stream().map(result -> result::get));
+    }
+}

@@ -1,0 +1,116 @@
+package coterie.cli.endtoend.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.client.Coterie;
+import coterie.client.Request;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** One client's part in a scenario: its driver, its variables and its mock nodes. */
+final class ScenarioClient implements AutoCloseable {
+
+    /** Runs a step with one of the clients, and returns the result. */
+    interface Driver {
+        String run(String step) throws Exception;
+    }
+
+    private static final Pattern VARIABLE = Pattern.compile("\\$([A-Z0-9]+)");
+
+    /** Enough for the rotation to reach every node several times. */
+    private static final int ROUNDS = 9;
+
+    private final String language;
+    private final Driver driver;
+    private final Map<String, String> variables;
+    private final List<ScriptedNodes> mocks = new ArrayList<>();
+    private int scenarios;
+
+    ScenarioClient(String language, Driver driver, Map<String, String> variables) {
+        this.language = language;
+        this.driver = driver;
+        this.variables = new HashMap<>(variables);
+    }
+
+    void beginScenario() throws Exception {
+        variables.put("BUCKET", language + ++scenarios);
+        check("connect $NODES");
+        check("use $BUCKET");
+    }
+
+    void check(String line) throws Exception {
+        String[] sides =
+                VARIABLE.matcher(line)
+                        .replaceAll(name -> Matcher.quoteReplacement(variables.get(name.group(1))))
+                        .split(" -> ", 2);
+        List<String> words = List.of(sides[0].split(" ", -1));
+        String result =
+                switch (words.getFirst()) {
+                    case "store" -> store(sides[0].split(" ", 4));
+                    case "mock" -> mock(words.subList(1, words.size()));
+                    case "sent" -> mocks.getLast().sent();
+                    case "used" -> mocks.getLast().used();
+                    default -> driver.run(sides[0]);
+                };
+        assertThat(result)
+                .as("%s: %s", language, line)
+                .isEqualTo(sides.length > 1 ? sides[1] : "ok");
+    }
+
+    /** Repeats the steps, and continues for some rounds after the fault. */
+    void repeat(String steps, CountDownLatch running, Future<?> fault) throws Exception {
+        List<String> items = new ArrayList<>();
+        try {
+            round(steps, items);
+        } finally {
+            running.countDown();
+        }
+        while (!fault.isDone()) {
+            round(steps, items);
+        }
+        for (int round = 0; round < ROUNDS; round++) {
+            round(steps, items);
+        }
+        variables.put("ITEMS", JavaDriver.sorted(items));
+        variables.put("COUNT", Integer.toString(items.size()));
+    }
+
+    private void round(String steps, List<String> items) throws Exception {
+        items.add("item" + items.size());
+        variables.put("ITEM", items.getLast());
+        for (String step : steps.split("; ", -1)) {
+            check(step);
+        }
+    }
+
+    private String store(String[] words) {
+        try (Coterie client = Coterie.builder(variables.get("NODE1")).build()) {
+            Request put = Request.of("PUT", "/v1/kv/" + variables.get("BUCKET") + "/" + words[1]);
+            client.send(put.withBody(words[2], words[3].getBytes(StandardCharsets.UTF_8)))
+                    .join()
+                    .successful();
+        }
+        return "ok";
+    }
+
+    private String mock(List<String> responses) throws Exception {
+        mocks.add(new ScriptedNodes(responses));
+        List.of("A", "B", "C").forEach(node -> variables.put(node, mocks.getLast().url(node)));
+        // The timeout exceeds the test's, so only hedging gets past a silent node.
+        check("connect $A,$B timeout=3600");
+        check("use $BUCKET");
+        return "ok";
+    }
+
+    @Override
+    public void close() {
+        mocks.forEach(ScriptedNodes::close);
+    }
+}

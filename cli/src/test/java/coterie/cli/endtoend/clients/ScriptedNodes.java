@@ -1,0 +1,124 @@
+package coterie.cli.endtoend.clients;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Three mock nodes that share a list of responses to requests for keys. The last response is
+ * repeated.
+ */
+final class ScriptedNodes implements AutoCloseable {
+
+    private final Map<String, HttpServer> servers = new HashMap<>();
+    private final Deque<String> script;
+    private final List<String> requests = new ArrayList<>();
+    private final Set<String> used = new TreeSet<>();
+    private final Set<String> frozen = new HashSet<>();
+    private final Map<String, Long> retryAtNanos = new HashMap<>();
+
+    ScriptedNodes(List<String> responses) throws IOException {
+        script = new ArrayDeque<>(responses);
+        for (String node : List.of("A", "B", "C")) {
+            HttpServer server =
+                    HttpServer.create(
+                            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                            0,
+                            "/",
+                            exchange -> handle(node, exchange));
+            server.start();
+            servers.put(node, server);
+        }
+    }
+
+    String url(String node) {
+        return "http://127.0.0.1:" + servers.get(node).getAddress().getPort();
+    }
+
+    synchronized String sent() {
+        return requests.size() + (Set.copyOf(requests).size() == 1 ? " equal" : " " + requests);
+    }
+
+    synchronized String used() {
+        return String.join(" ", used);
+    }
+
+    private synchronized void handle(String node, HttpExchange exchange) throws IOException {
+        String path = exchange.getRequestURI().getPath();
+        if (frozen.contains(node)) {
+            return;
+        }
+        if (path.equals("/health/ready")) {
+            exchange.getResponseHeaders().set("Coterie-Region", node.equals("C") ? "west" : "east");
+            respond(exchange, 200, "{}");
+        } else if (path.startsWith("/v1/buckets/")) {
+            String conflict = path.endsWith("/last-write-wins") ? "last-write-wins" : "siblings";
+            respond(exchange, 200, "{\"conflict\":\"" + conflict + "\"}");
+        } else if (retryAtNanos.containsKey(node)
+                && retryAtNanos.get(node) - System.nanoTime() > 0) {
+            problem(exchange, 400, "too-early", "not-applied");
+        } else {
+            used.add(node);
+            requests.add(
+                    path
+                            + exchange.getRequestHeaders().get("Coterie-Request-Id")
+                            + new String(
+                                    exchange.getRequestBody().readAllBytes(),
+                                    StandardCharsets.UTF_8));
+            play(script.size() > 1 ? script.removeFirst() : script.getFirst(), node, exchange);
+        }
+    }
+
+    private void play(String response, String node, HttpExchange exchange) throws IOException {
+        switch (response) {
+            case "ok" -> respond(exchange, 200, "[\"mock\"]");
+            case "slow" -> {}
+            case "freeze" -> frozen.add(node);
+            case "drop" -> throw new IOException("closes the connection");
+            case "unknown", "not-applied" -> problem(exchange, 503, "quorum-not-met", response);
+            case "forbidden" -> problem(exchange, 403, response, "not-applied");
+            case "overloaded" -> {
+                retryAtNanos.put(node, System.nanoTime() + 1_000_000_000);
+                exchange.getResponseHeaders().set("Retry-After", "1");
+                problem(exchange, 429, response, "not-applied");
+            }
+            default -> {
+                exchange.getResponseHeaders().set("Location", "/health/ready");
+                respond(exchange, Integer.parseInt(response), "<html>");
+            }
+        }
+    }
+
+    private static void problem(HttpExchange exchange, int status, String code, String outcome)
+            throws IOException {
+        respond(
+                exchange,
+                status,
+                "{\"type\":\"urn:coterie:problem:%s\",\"outcome\":\"%s\"}"
+                        .formatted(code, outcome));
+    }
+
+    private static void respond(HttpExchange exchange, int status, String body) throws IOException {
+        try (exchange) {
+            exchange.sendResponseHeaders(status, body.length());
+            exchange.getResponseBody().write(body.getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    @Override
+    public void close() {
+        servers.values().forEach(server -> server.stop(0));
+    }
+}
