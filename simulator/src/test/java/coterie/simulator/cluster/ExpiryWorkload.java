@@ -308,6 +308,10 @@ final class ExpiryWorkload {
                 node,
                 key,
                 found -> {
+                    if (node.clusterMillis() == Value.NO_TIME) {
+                        return; // The clock stepped during the read, so the API would reject the
+                                // write.
+                    }
                     Siblings replaced = random.nextBoolean() ? found : Siblings.NONE;
                     PutRequest put =
                             new PutRequest(
