@@ -11,7 +11,12 @@ import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.ring.NodeId;
 import coterie.ring.RingChange;
+import coterie.storage.DropRecord;
+import coterie.storage.ExpectedVersion;
+import coterie.storage.RecordLookup;
+import coterie.storage.StoredRecord;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -128,11 +133,16 @@ class RegionReplicasTest extends TwoRegions {
 
     @Test
     void repairReachesTheOtherRegion() {
-        isolateEast();
         put(home.getFirst(), NAME, Quorum.Kind.LOCAL);
-        cluster.network().heal();
         advanceMillis(10_000);
+        // A missed write would be noticed and repaired without a round, so east loses it silently.
         Machine target = globalPrimaries(NAME).get(1);
+        StoredRecord record = ((RecordLookup.Found) target.durableRecord(key(NAME))).record();
+        DropRecord drop = new DropRecord(ExpectedVersion.of(key(NAME), record));
+        east.stream()
+                .flatMap(machine -> Objects.requireNonNull(machine.process()).shards().stream())
+                .forEach(shard -> shard.engine().update(key(NAME), drop, _ -> {}));
+        advanceMillis(10_000);
         assertThat(stores(target, NAME)).isFalse();
 
         node(target).repair().startRound(_ -> {});
