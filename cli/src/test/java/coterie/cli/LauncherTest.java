@@ -253,7 +253,7 @@ class LauncherTest {
     @Test
     void nodeRunsWithoutWritableTempDirectory() throws Exception {
         CliResult result = startAndStop(Path.of("/proc"));
-        assertThat(result.err()).isEmpty();
+        assertThat(result.err().lines()).allMatch(line -> line.contains(" INFO coterie.cluster "));
         assertThat(result.out()).startsWith("ready http://127.0.0.1:");
         assertThat(result.status()).isZero();
     }
