@@ -108,7 +108,11 @@ public final class RestoreAllCommand implements Subcommand {
             }
             if (isCheck) {
                 new BackupCheck(store, manifest).checkLines(selection);
-                System.out.println("the backup is intact: " + selection.summary());
+                String verdict =
+                        manifest.gaps().isEmpty()
+                                ? "intact"
+                                : "incomplete, but its files are readable";
+                System.out.println("the backup is " + verdict + ": " + selection.summary());
                 return 0;
             }
             ApiClient api = client.client();

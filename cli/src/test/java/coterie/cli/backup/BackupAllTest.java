@@ -84,7 +84,7 @@ class BackupAllTest {
         assertThat(partial.status()).isEqualTo(1);
         assertThat(partial.err()).contains("incomplete: ", "cache: ");
         CliResult check = CliResult.run("restore-all", locationOf(partial), "--check");
-        assertThat(check.assertSuccess()).contains("1 key");
+        assertThat(check.assertSuccess()).contains("the backup is incomplete", "1 key");
         assertThat(check.err()).contains("incomplete", "cache: ");
         CliResult.run("restore-all", complete, "--check").assertSuccess();
         cluster.start(2);
