@@ -85,14 +85,21 @@ final class StoreComparison {
                 .toList();
     }
 
+    private List<Testbed.Case> storesAndStrongKeys(Mix mix)
+            throws IOException, InterruptedException {
+        List<Testbed.Case> cases = new ArrayList<>(withMix(mix, storeCases));
+        cases.add(strongCase().with(strongVariant(mix)));
+        return cases;
+    }
+
     List<ExperimentResult> compareWithOtherStores(Set<Part> parts, int requestsPerSecond)
             throws IOException, InterruptedException {
         List<ExperimentResult> sections = new ArrayList<>();
         if (parts.contains(Part.writes)) {
-            sections.add(compare("writes", "Only writes", withMix(Mix.W, storeCases)));
+            sections.add(compare("writes", "Only writes", storesAndStrongKeys(Mix.W)));
         }
         if (parts.contains(Part.mixed)) {
-            List<Testbed.Case> withDefaults = new ArrayList<>(storeCases);
+            List<Testbed.Case> withDefaults = storesAndStrongKeys(Mix.A);
             withDefaults.add(
                     1,
                     siblingsCase.with(
@@ -100,7 +107,7 @@ final class StoreComparison {
             sections.addFirst(compare("mixed", "50% reads", withDefaults));
         }
         if (parts.contains(Part.reads)) {
-            sections.add(compare("reads", "Only reads", withMix(Mix.C, storeCases)));
+            sections.add(compare("reads", "Only reads", storesAndStrongKeys(Mix.C)));
         }
         if (parts.contains(Part.strong)) {
             sections.addAll(compareStrongKeys());

@@ -49,7 +49,7 @@ class StoreComparisonCommandTest {
         assertThat(Files.readAllLines(directory.resolve("peers.csv")))
                 .filteredOn(line -> line.matches("(mixed,|strong-|batches,).*"))
                 .as("no request fails, and each read finds its value")
-                .isNotEmpty()
+                .anyMatch(line -> line.startsWith("mixed,\"Coterie, strong keys\","))
                 .allMatch(line -> line.endsWith(",\"\""));
     }
 
