@@ -27,10 +27,12 @@ import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that export followed by import preserves keys and values exactly. */
+@Tag("ci")
 class ExportImportTest {
 
     private static final List<Charset> CHARSETS = List.copyOf(Charset.availableCharsets().values());

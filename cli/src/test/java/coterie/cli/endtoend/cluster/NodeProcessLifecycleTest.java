@@ -23,6 +23,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -181,6 +182,7 @@ class NodeProcessLifecycleTest {
     }
 
     @Test
+    @Tag("ci")
     void directoryInUseOrOfAnotherClusterIsRejected() {
         List<Integer> ports = NodeUnderTest.freePorts(4);
         String cluster = clusterOption(ports.subList(0, 1));
@@ -201,6 +203,7 @@ class NodeProcessLifecycleTest {
     }
 
     @Test
+    @Tag("ci")
     void unusableDataDirectoryIsReportedWithReason() throws IOException {
         Path file = Files.writeString(directory.resolve("file"), "not a directory");
         try (NodeUnderTest node = serveIn(file)) {
@@ -221,6 +224,7 @@ class NodeProcessLifecycleTest {
     }
 
     @Test
+    @Tag("ci")
     void corruptShardIsReportedAndNodeExitsWithOne() throws IOException {
         Path data = directory.resolve("corrupt");
         try (NodeUnderTest node = serveIn(data)) {
@@ -251,6 +255,7 @@ class NodeProcessLifecycleTest {
     }
 
     @Test
+    @Tag("ci")
     void usageErrorExitsWithTwoAndOccupiedPortExitsWithOne() {
         List<Integer> ports = NodeUnderTest.freePorts(1);
         try (NodeUnderTest noPort = serve(0, List.of(ports.getFirst()), "n1=127.0.0.1:0")) {
