@@ -53,6 +53,7 @@ public final class EndToEndCommand extends BenchmarkCommand {
         pause,
         backup,
         regions,
+        memory,
         sick
     }
 
@@ -166,6 +167,9 @@ public final class EndToEndCommand extends BenchmarkCommand {
         }
         if (isSelected(Experiment.regions)) {
             sections.addAll(new RegionExperiment(testbed).measure());
+        }
+        if (isSelected(Experiment.memory)) {
+            sections.add(new MemoryExperiment(testbed).measure());
         }
         return sections;
     }

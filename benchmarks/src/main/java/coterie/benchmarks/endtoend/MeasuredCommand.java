@@ -26,10 +26,10 @@ record MeasuredCommand(double seconds, long peakMiB, String output) {
                             .redirectErrorStream(true)
                             .redirectOutput(log.toFile())
                             .start();
-            long peakKiB = 0;
+            long peakMiB = 0;
             try {
                 while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
-                    peakKiB = Math.max(peakKiB, peakKiB(process));
+                    peakMiB = Math.max(peakMiB, ResidentMemory.of(process.pid()).peakMiB());
                 }
             } finally {
                 process.destroyForcibly();
@@ -38,18 +38,7 @@ record MeasuredCommand(double seconds, long peakMiB, String output) {
             if (process.exitValue() != 0) {
                 throw new IOException(String.join(" ", command) + ": " + Files.readString(log));
             }
-            return new MeasuredCommand(seconds, peakKiB >> 10, Files.readString(log));
-        }
-    }
-
-    private static long peakKiB(Process process) {
-        try {
-            return Files.readAllLines(Path.of("/proc/" + process.pid() + "/status")).stream()
-                    .filter(line -> line.startsWith("VmHWM:"))
-                    .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
-                    .sum();
-        } catch (IOException _) {
-            return 0;
+            return new MeasuredCommand(seconds, peakMiB, Files.readString(log));
         }
     }
 }

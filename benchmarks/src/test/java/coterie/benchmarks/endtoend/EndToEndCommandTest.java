@@ -62,8 +62,20 @@ class EndToEndCommandTest {
     @Tag("long")
     @Tag("processes")
     @Test
+    void memoryIsMeasured() {
+        String launcher = String.join(",", ClassPathLauncher.command());
+        int status = command.run("--launcher=" + launcher, "--tiny", "--only=memory");
+
+        assertThat(status).as(command.err()).isZero();
+        assertThat(command.out())
+                .containsPattern("default heap: [1-9]\\d* MiB, .* mapped files [1-9]")
+                .contains("| heap of 256 MiB | ");
+    }
+
     @Tag("long")
+    @Tag("processes")
     @Tag("regions")
+    @Test
     void regionsAreMeasured() {
         String launcher = String.join(",", ClassPathLauncher.command());
         int status = command.run("--launcher=" + launcher, "--tiny", "--only=regions");
