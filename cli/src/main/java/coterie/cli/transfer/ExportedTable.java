@@ -33,11 +33,32 @@ final class ExportedTable {
     void requireImportable() {
         client.api().requireRole(Grant.Role.ADMIN, List.of(name));
         JsonNode table = setup.describeIfExists();
-        if (!table.isMissingNode() && !setup.requests().isCompatibleWith(table)) {
-            throw new ProblemException(
-                    "not-imported: the table '%s' exists with other keys or indexes; nothing was changed"
-                            .formatted(name));
+        if (table.isMissingNode()) {
+            return;
         }
+        if (!setup.requests().isCompatibleWith(table)) {
+            throw conflict("with other keys or indexes");
+        }
+        String exported = setup.requests().definition().timeToLiveAttribute();
+        String current = setup.currentTimeToLiveAttribute();
+        // A new time to live could make the table's own items expire.
+        if (exported != null && (current == null ? mayHaveItems() : !current.equals(exported))) {
+            throw conflict("without the time to live on '" + exported + "'");
+        }
+    }
+
+    private boolean mayHaveItems() {
+        JsonNode page =
+                client.call(
+                        "Scan",
+                        setup.requests().request().put("Limit", 1).put("ConsistentRead", true));
+        return !page.path("Items").isEmpty() || page.hasNonNull("LastEvaluatedKey");
+    }
+
+    private ProblemException conflict(String difference) {
+        return new ProblemException(
+                "not-imported: the table '%s' exists %s; nothing was changed"
+                        .formatted(name, difference));
     }
 
     /** Returns when the indexes are built, with whether no item was rejected. */
@@ -46,6 +67,8 @@ final class ExportedTable {
         if (setup.describeIfExists().isMissingNode()) {
             client.call("CreateTable", setup.requests().create());
         }
+        // Before the items, so that an interrupted import leaves an importable table.
+        setup.enableTimeToLive();
         boolean isComplete;
         try (TableImport items =
                 new TableImport(client, name, skipsRejectedLines, TableImport.BACKOFF)) {

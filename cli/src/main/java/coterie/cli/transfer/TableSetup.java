@@ -37,7 +37,7 @@ public record TableSetup(DynamoClient client, TableRequests requests) {
     public void configure(JsonNode table) {
         TableDefinition definition = requests.definition();
         // This comes first, so that the backfill of the indexes also sets the expiry times.
-        enableTimeToLive(definition);
+        enableTimeToLive();
         List<String> existing =
                 table.path(TableRequests.GLOBAL_INDEXES).findValuesAsText("IndexName");
         for (JsonNode index : definition.description().path(TableRequests.GLOBAL_INDEXES)) {
@@ -73,7 +73,8 @@ public record TableSetup(DynamoClient client, TableRequests requests) {
                 .textValue();
     }
 
-    private void enableTimeToLive(TableDefinition definition) {
+    void enableTimeToLive() {
+        TableDefinition definition = requests.definition();
         String attribute = definition.timeToLiveAttribute();
         if (attribute != null && !attribute.equals(currentTimeToLiveAttribute())) {
             ObjectNode request = requests.request();

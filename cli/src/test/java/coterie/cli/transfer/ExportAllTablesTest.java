@@ -148,6 +148,26 @@ class ExportAllTablesTest {
     }
 
     @Test
+    void anImportDoesNotMakeTheItemsOfAnExistingTableExpire() throws Exception {
+        try (EmbeddedCluster cluster = cluster("one")) {
+            TestTables.create(cluster.api(0), "orders", 1);
+            call(
+                    cluster,
+                    "UpdateTimeToLive",
+                    ",'TimeToLiveSpecification':{'Enabled':true,'AttributeName':'t'}");
+            cluster.run(0, "export-all", data.resolve("dump")).assertSuccess();
+            deleteTable(cluster);
+            TestTables.create(cluster.api(0), "orders", 3);
+
+            CliResult result = cluster.run(0, "import-all", data.resolve("dump"));
+
+            assertThat(definition(cluster).timeToLiveAttribute()).isNull();
+            assertThat(result.status()).isEqualTo(1);
+            assertThat(result.err()).contains("'orders' exists without the time to live on 't'");
+        }
+    }
+
+    @Test
     void anIndexWithoutTablesHasOnlyTheFieldsThatOlderVersionsKnow() throws IOException {
         ExportIndex.begin("c", Map.of(), List.of(new ExportIndex.BucketPart("b", false)))
                 .save(data, 0, null, 0);
