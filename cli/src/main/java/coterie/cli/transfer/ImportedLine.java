@@ -293,9 +293,11 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
 
     /**
      * A restore must not leave a part of a key, which another machine would take for a client's.
+     * And an update of a map would clear what a client has added since the read.
      */
     private boolean isBetterWhole(Target target) {
         return (isExported() && sizeBytes() > WholeKeyImport.LARGE_BYTES)
+                || (target.otherValue() == OtherValue.KEEP && hasMap())
                 || (target.isRestore() && (siblings.size() > 1 || needsSeveralUpdates()));
     }
 

@@ -440,6 +440,28 @@ class RestoreAllTest {
     }
 
     @Test
+    void addingMissingKeysKeepsAnIncrementThatArrivesMeanwhile() throws IOException {
+        backup.file(ORDINARY, "raced", line("k", map("{\"counters\":{\"c\":100}}")));
+        byte[] increment = "{\"increment\":{\"c\":5}}".getBytes(UTF_8);
+        AtomicInteger reads = new AtomicInteger();
+        Predicate<String> incrementsAfterFirstRead =
+                request -> {
+                    if (request.startsWith("GET /v1/kv/raced/k") && reads.getAndIncrement() == 0) {
+                        api.request("POST", "/v1/kv/raced/k", Map.of("Coterie-W", "all"), increment)
+                                .requireSuccess();
+                    }
+                    return false;
+                };
+
+        try (InterruptingProxy proxy =
+                new InterruptingProxy(api, FATAL, incrementsAfterFirstRead)) {
+            restoreAt(proxy.url(), "--only-missing").assertSuccess();
+        }
+
+        assertThat(contents("raced")).isEqualTo(parse(line("k", map("{\"counters\":{\"c\":5}}"))));
+    }
+
+    @Test
     void onlyMissingKeysAndItemsAreAddedToTargetsInUse() throws IOException {
         backup.properties("live", "{\"ttl\":\"1h\"}")
                 .file(ORDINARY, "live", keys(0, 99))
