@@ -40,6 +40,9 @@ record BackupManifest(
     static final String NAME = "backup.json";
     static final int FORMAT = 1;
 
+    /** Version 0.4.0 must reject such a backup, because it would ignore {@link #gaps}. */
+    static final int FORMAT_WITH_GAPS = 2;
+
     BackupManifest(
             int format,
             String id,
@@ -86,7 +89,7 @@ record BackupManifest(
 
     BackupManifest withGaps(List<String> found) {
         return new BackupManifest(
-                format,
+                found.isEmpty() ? FORMAT : FORMAT_WITH_GAPS,
                 id,
                 cluster,
                 takenAt,

@@ -28,13 +28,15 @@ record BackupSeries(BackupStore store, String cluster) {
     }
 
     /**
-     * Deletes the backups that precede the last {@code count} complete ones.
+     * Deletes the backups that precede the last {@code count} complete ones, except the last backup
+     * of all members: it may have the only copy of a missing member's writes.
      *
      * @param completed the time in the name of the backup that has just completed; later ones are
      *     neither counted nor deleted
      */
     void keepLast(int count, Instant completed) throws IOException {
         int kept = 1;
+        boolean keepsAllMembers = ListedBackup.of(store.child(nameAt(completed))).hasAllMembers();
         for (String name : namesBefore(completed).reversed()) {
             ListedBackup backup = ListedBackup.of(store.child(name));
             if (backup.state() == State.UNFINISHED) {
@@ -42,7 +44,9 @@ record BackupSeries(BackupStore store, String cluster) {
                     delete(name);
                 }
             } else if (backup.summary() != null && backup.summary().cluster().equals(cluster)) {
-                if (kept == count) {
+                boolean isLastOfAllMembers = !keepsAllMembers && backup.hasAllMembers();
+                keepsAllMembers |= isLastOfAllMembers;
+                if (kept >= count && !isLastOfAllMembers) {
                     delete(name);
                 } else if (backup.state() == State.COMPLETE) {
                     kept++;

@@ -73,6 +73,10 @@ record ListedBackup(String location, State state, @Nullable Summary summary) {
         return backups;
     }
 
+    boolean hasAllMembers() {
+        return state == State.COMPLETE && summary != null && summary.missingMembers().isEmpty();
+    }
+
     /** Some S3 servers still list a directory after its last file was deleted. */
     private static boolean hasFiles(BackupStore store, List<String> names) throws IOException {
         for (String name : names) {

@@ -91,10 +91,10 @@ final class ManifestJson {
     private static BackupManifest parse(byte[] json, String name) throws IOException {
         JsonNode tree = MAPPER.readTree(json);
         // A newer format may have another kind of checksum.
-        if (tree.path("format").asInt() > BackupManifest.FORMAT) {
+        if (tree.path("format").asInt() > BackupManifest.FORMAT_WITH_GAPS) {
             throw new IOException(
-                    "%s has format %s, but this version reads only format %s; use a newer version"
-                            .formatted(name, tree.path("format"), BackupManifest.FORMAT));
+                    "%s has format %s, but this version reads up to format %s; use a newer version"
+                            .formatted(name, tree.path("format"), BackupManifest.FORMAT_WITH_GAPS));
         }
         byte[] fields = Arrays.copyOf(json, Math.max(0, json.length - TRAILER_BYTES));
         if (!Arrays.equals(json, withTrailer(fields))) {
@@ -108,7 +108,7 @@ final class ManifestJson {
             object.putArray("gaps");
         }
         BackupManifest manifest = MAPPER.treeToValue(tree, BackupManifest.class);
-        if (manifest.format() != BackupManifest.FORMAT || !isComplete(manifest)) {
+        if (manifest.format() < BackupManifest.FORMAT || !isComplete(manifest)) {
             throw new IOException(name + " is not the manifest of a backup");
         }
         requireValidFiles(manifest, name);

@@ -1,6 +1,7 @@
 package coterie.cli.backup;
 
 import coterie.cli.api.ApiClient;
+import coterie.cli.api.ProblemException;
 import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
@@ -113,6 +114,7 @@ public final class RestoreAllCommand implements Subcommand {
                                 ? "intact"
                                 : "incomplete, but its files are readable";
                 System.out.println("the backup is " + verdict + ": " + selection.summary());
+                requireNoGaps(manifest, "the backup can be restored");
                 return 0;
             }
             ApiClient api = client.client();
@@ -121,7 +123,15 @@ public final class RestoreAllCommand implements Subcommand {
                             TargetCluster.connect(client.memberClients(api), allowsMissingMembers),
                             work == null ? RestoreDirectory.defaultParent(System.getenv()) : work,
                             new ClusterRestore.Options(addsOnlyMissing, restoresTokens));
+            requireNoGaps(manifest, "the restore has finished");
             return 0;
+        }
+    }
+
+    private static void requireNoGaps(BackupManifest manifest, String outcome) {
+        if (!manifest.gaps().isEmpty()) {
+            throw new ProblemException(
+                    "incomplete: " + outcome + ", but lacks the data that the warnings above name");
         }
     }
 

@@ -84,12 +84,26 @@ class BackupAllTest {
         assertThat(partial.status()).isEqualTo(1);
         assertThat(partial.err()).contains("incomplete: ", "cache: ");
         CliResult check = CliResult.run("restore-all", locationOf(partial), "--check");
-        assertThat(check.assertSuccess()).contains("the backup is incomplete", "1 key");
+        assertThat(check.status()).isEqualTo(1);
+        assertThat(check.out()).contains("the backup is incomplete", "1 key");
         assertThat(check.err()).contains("incomplete", "cache: ");
         CliResult.run("restore-all", complete, "--check").assertSuccess();
         cluster.start(2);
         assertThat(reportsBackup(2)).isTrue();
         assertThat(cluster.run(0, "status").out()).containsPattern("last backup: \\S+Z\n");
+    }
+
+    @Test
+    void theLastBackupOfAllMembersStaysWhileOneIsMissing() throws Exception {
+        start(3, 1);
+        String ofAll = locationOf(backUp(0, "--allow-missing"));
+        cluster.kill(2);
+
+        backUp(0, "--allow-missing").assertSuccess();
+        String last = locationOf(backUp(0, "--allow-missing"));
+
+        assertThat(backups.toFile().listFiles())
+                .containsExactlyInAnyOrder(Path.of(ofAll).toFile(), Path.of(last).toFile());
     }
 
     @Test
@@ -112,8 +126,14 @@ class BackupAllTest {
         try (EmbeddedCluster target =
                 new EmbeddedCluster(data.resolve("target"), 1, new SettingSources())
                         .awaitClusterId()) {
-            target.run(0, "restore-all", locationOf(saved), "--work", data.resolve("work"))
-                    .assertSuccess();
+            assertThat(Path.of(locationOf(saved), "backup.json"))
+                    .content()
+                    .as("a format that 0.4.0 rejects")
+                    .contains("\"format\" : 2");
+            CliResult restored =
+                    target.run(0, "restore-all", locationOf(saved), "--work", data.resolve("work"));
+            assertThat(restored.status()).isEqualTo(1);
+            assertThat(restored.err()).contains("the restore has finished");
             assertThat(target.run(0, "get", "local", "eve").assertSuccess()).contains("coffee");
         }
     }

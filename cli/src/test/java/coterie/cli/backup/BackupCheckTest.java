@@ -155,8 +155,8 @@ class BackupCheckTest {
 
         Files.writeString(manifest, intact.replace("\"n\" : 5", "\"n\" : 4"));
         assertThat(failure()).contains(manifest + " is truncated or altered");
-        Files.writeString(manifest, intact.replace("\"format\" : 1", "\"format\" : 2"));
-        assertThat(failure()).contains(manifest + " has format 2", "use a newer version");
+        Files.writeString(manifest, intact.replace("\"format\" : 1", "\"format\" : 3"));
+        assertThat(failure()).contains(manifest + " has format 3", "use a newer version");
         Files.delete(manifest);
         assertThat(failure()).contains(manifest + " is missing");
     }
