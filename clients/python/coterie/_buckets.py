@@ -291,6 +291,16 @@ class MapBucket(_Keys[MapValue]):
         changes = dict(
             increment=increment, add=add, remove=remove, assign=assign, enable=enable, disable=disable, clear=clear
         )
+        if once and not seen and (remove or disable or clear):
+            # Without a context, an attempt that a frozen node runs late would remove newer additions.
+            read = self._request("HEAD", key, {})
+            read.headers.pop("Coterie-R", None)
+            if context := self._version(self._transport.send(read)):
+                headers[CONTEXT] = context
+            else:
+                changes.update(remove=None, disable=None, clear=None)
+                if not any(changes.values()):
+                    return
         body = JSON.encode({name: change for name, change in changes.items() if change})
         self._send(self._request("POST", key, {}, body), headers, bool(once))
 

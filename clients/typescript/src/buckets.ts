@@ -81,7 +81,7 @@ abstract class Keys<T> {
   private readonly escapedName: string;
 
   constructor(
-    private readonly transport: Transport,
+    protected readonly transport: Transport,
     readonly name: string,
     private readonly headers: HeaderFields,
     private readonly merge?: (first: T, second: T) => T,
@@ -316,7 +316,18 @@ export class MapBucket extends Keys<MapValue> {
       if (!seen.version) throw new TypeError(`'${seen.key}' had no value, so there is nothing to remove`);
       headers[CONTEXT] = seen.version;
     }
-    await this.send(this.request("POST", key, {}, json().encode(changes)), headers, once !== false);
+    let body = json().encode(changes);
+    const { remove, disable, clear, ...others } = changes;
+    if (once && !seen && (remove || disable || clear)) {
+      // Without a context, an attempt that a frozen node runs late would remove newer additions.
+      const read = this.request("HEAD", key);
+      const { "Coterie-R": _, ...atBucketsR } = read.headers;
+      const context = this.version(await this.transport.send({ ...read, headers: atBucketsR }));
+      if (context) headers[CONTEXT] = context;
+      else if (Object.values(others).some(Boolean)) body = json().encode(others);
+      else return;
+    }
+    await this.send(this.request("POST", key, {}, body), headers, once !== false);
   }
 
   protected decode(sibling: Sibling): MapValue {

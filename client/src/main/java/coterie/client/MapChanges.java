@@ -85,7 +85,8 @@ public final class MapChanges {
 
     /**
      * Makes the increments idempotent, so that the client retries the update after an unknown
-     * outcome. A key supports about 100 such updates per second.
+     * outcome. A key supports about 100 such updates per second. Give removals {@link #seen} too,
+     * or a late attempt may remove newer additions.
      */
     public MapChanges once() {
         return once(UUID.randomUUID().toString());

@@ -176,8 +176,18 @@ final class JavaDriver implements AutoCloseable {
             case "map" -> fields(maps.get(key).join());
             case "cart-add" ->
                     carts.update(key, cart -> cart.add("items", words.getFirst()).once()).join();
-            case "cart-remove" ->
-                    carts.update(key, cart -> cart.remove("items", words.getFirst()).once()).join();
+            case "cart-remove" -> {
+                Versioned<MapValue> read = carts.getVersioned(key).join();
+                yield read.value().isEmpty()
+                        ? null
+                        : carts.update(
+                                        key,
+                                        cart ->
+                                                cart.remove("items", words.getFirst())
+                                                        .seen(read)
+                                                        .once())
+                                .join();
+            }
             case "cart" -> sorted(carts.get(key).join().set("items"));
             default -> throw new IllegalArgumentException(verb);
         };
