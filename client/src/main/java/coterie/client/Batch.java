@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -44,12 +46,16 @@ public final class Batch {
     private final Coterie client;
     private final List<Item> items = new ArrayList<>();
 
+    /** A later write of these keys is not resent, because the repeated read would see it. */
+    private final Set<List<String>> readKeys = new HashSet<>();
+
     Batch(Coterie client) {
         this.client = client;
     }
 
     /** Adds a {@linkplain Bucket#get read}. */
     public Batch get(Bucket<?> bucket, String key) {
+        readKeys.add(List.of(bucket.name(), key));
         return append("get", bucket, key, null, null);
     }
 
@@ -133,12 +139,15 @@ public final class Batch {
             entry.put("contentType", bucket.codec().contentType()).put("base64", value);
             bucket.expiry().addTo(entry);
         }
+        boolean isRead = entry.path("op").asText().equals("get");
         items.add(
                 new Item(
                         bucket,
                         key,
-                        entry.path("op").asText().equals("get"),
-                        !entry.has("overwrite"),
+                        isRead,
+                        isRead
+                                || !(entry.has("overwrite")
+                                        || readKeys.contains(List.of(bucket.name(), key))),
                         value,
                         (entry + "\n").getBytes(UTF_8)));
         return this;

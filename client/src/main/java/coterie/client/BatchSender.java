@@ -114,7 +114,7 @@ final class BatchSender {
                 new Call.Plan(
                         isRead ? Set.of(Mode.READ_ONLY) : Set.of(),
                         items.get(part.get(0)).target(),
-                        () -> mayResend(part));
+                        mode -> mayResend(mode, part));
         return partClient
                 .send(request, plan)
                 .handle((response, failure) ->
@@ -164,7 +164,7 @@ final class BatchSender {
     }
 
     /** Whether all of these requests may be sent again after an unknown outcome. */
-    private CompletableFuture<Boolean> mayResend(List<Integer> requests) {
+    private CompletableFuture<Boolean> mayResend(Mode mode, List<Integer> requests) {
         List<Item> writes =
                 requests.stream().map(items::get).filter(item -> !item.isRead()).toList();
         CompletableFuture<Boolean> all =
@@ -174,7 +174,7 @@ final class BatchSender {
             all =
                     all.thenCompose(isSafe ->
                             isSafe
-                                    ? client.mayResendTo(bucket)
+                                    ? client.mayResendTo(bucket, mode)
                                     : CompletableFuture.completedFuture(false));
         }
         return all;
@@ -210,6 +210,7 @@ final class BatchSender {
 
     private CompletableFuture<List<Integer>> retriableRequests(List<Integer> part) {
         return mayResend(
+                        Mode.INTERNAL,
                         part.stream()
                                 .filter(i -> isUnknown(i) && items.get(i).isRepeatable())
                                 .toList())

@@ -150,7 +150,8 @@ public final class Bucket<T> {
 
     private CompletableFuture<Response> sendRepeatable(Request write) {
         return client.send(
-                write, new Call.Plan(Set.of(), write.target(), () -> client.mayResendTo(name)));
+                write,
+                new Call.Plan(Set.of(), write.target(), mode -> client.mayResendTo(name, mode)));
     }
 
     /** Writes without a read. The value becomes a sibling of any existing one. */

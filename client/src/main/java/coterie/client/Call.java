@@ -25,7 +25,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
@@ -39,14 +39,16 @@ final class Call {
      * How a request is sent.
      *
      * @param routeBy the target whose replicas are preferred
-     * @param mayResend finds out whether a write that is not idempotent may be repeated anyway
+     * @param mayResend finds out whether a write that is not idempotent may be repeated anyway,
+     *     with requests of the given mode
      */
-    record Plan(Set<Mode> modes, String routeBy, Supplier<CompletableFuture<Boolean>> mayResend) {
+    record Plan(
+            Set<Mode> modes, String routeBy, Function<Mode, CompletableFuture<Boolean>> mayResend) {
         static Plan of(Request request, Mode... modes) {
             return new Plan(
                     Set.of(modes),
                     request.target(),
-                    () -> CompletableFuture.completedFuture(false));
+                    mode -> CompletableFuture.completedFuture(false));
         }
     }
 
@@ -120,7 +122,7 @@ final class Call {
         if (isRead || !isQueued) {
             var unused = result.whenComplete((response, failure) -> abort.complete(null));
         }
-        enqueue(this::attempt);
+        enqueue(this::attempt, isQueued);
         return result;
     }
 
@@ -135,9 +137,9 @@ final class Call {
                         null);
     }
 
-    private synchronized void enqueue(Runnable step) {
+    private synchronized void enqueue(Runnable step, boolean waitsForConnection) {
         try {
-            transport.execute(() -> run(step), isQueued, position);
+            transport.execute(() -> run(step), waitsForConnection, position);
         } catch (RejectedExecutionException | OutOfMemoryError e) {
             if (!isHedged) {
                 fail(transport.isClosed() ? rejection() : e);
@@ -287,7 +289,8 @@ final class Call {
 
     /**
      * Only the read of a key is hedged for being slow. Other reads are costly, and a repeated write
-     * can leave a sibling, so they wait for evidence that the node is frozen.
+     * can leave a sibling, so they wait for evidence that the node is frozen. Such a node may hold
+     * all connections, so their rescue bypasses the queue.
      */
     private synchronized void check(Endpoint node) {
         if (!nextChecks.containsKey(node) || transport.isClosed()) {
@@ -307,19 +310,21 @@ final class Call {
                 && !nodes.isDown(other)
                 && !unidentified.contains(other)
                 && waitNanos(other) <= 0
-                && (isFrozen ? mayResend().getNow(false) : dispatcher.hedges.tryHedge())) {
+                && (isFrozen
+                        ? mayResend(Mode.UNQUEUED).getNow(false)
+                        : dispatcher.hedges.tryHedge())) {
             isHedged = true;
             tried.add(other);
-            enqueue(() -> sendTo(other));
+            enqueue(() -> sendTo(other), isQueued && !isFrozen);
         }
     }
 
-    private CompletableFuture<Boolean> mayResend() {
+    private CompletableFuture<Boolean> mayResend(Mode mode) {
         if (mayResend == null || mayResend.isCompletedExceptionally()) {
             mayResend =
                     isIdempotent()
                             ? CompletableFuture.completedFuture(true)
-                            : plan.mayResend().get();
+                            : plan.mayResend().apply(mode);
         }
         return mayResend.exceptionally(failure -> false);
     }
@@ -382,7 +387,8 @@ final class Call {
             giveUp.run();
         } else if (mayHaveApplied) {
             var unused =
-                    mayResend().thenAccept(isSafe -> run(isSafe ? () -> retryIn(pause) : giveUp));
+                    mayResend(Mode.INTERNAL)
+                            .thenAccept(isSafe -> run(isSafe ? () -> retryIn(pause) : giveUp));
         } else {
             retryIn(pause);
         }
@@ -393,7 +399,7 @@ final class Call {
     }
 
     private void retryIn(Duration pause) {
-        var unused = Threads.schedule(pause, () -> enqueue(this::attempt));
+        var unused = Threads.schedule(pause, () -> enqueue(this::attempt, isQueued));
     }
 
     /** The wrapper makes the future and its dependent stages report the same exception type. */

@@ -415,11 +415,10 @@ public final class Coterie implements AutoCloseable {
      * Whether a write that names what it replaces may be repeated. With last-write-wins it would
      * replace newer values. Properties can change, so they are read after each failure.
      */
-    CompletableFuture<Boolean> mayResendTo(String bucket) {
-
+    CompletableFuture<Boolean> mayResendTo(String bucket, RequestDispatcher.Mode mode) {
         Request read = Request.of("GET", "/v1/buckets/" + Request.escape(bucket));
         return resendsWrites()
-                ? send(read, RequestDispatcher.Mode.INTERNAL)
+                ? send(read, mode)
                         .thenApply(response ->
                                 response.successful()
                                         .json()

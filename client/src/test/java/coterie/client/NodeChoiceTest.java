@@ -61,6 +61,17 @@ class NodeChoiceTest {
     }
 
     @Test
+    @Tag("ci")
+    void aFrozenNodeThatHoldsAllConnectionsLosesItsWrite() {
+        connect(both().maxConnections(1));
+        writeUntil(() -> second.count("PUT") > 0);
+        second.holds = line -> true;
+        writeUntil(() -> second.count("PUT") > 1);
+
+        assertThat(shareOfTwentyWrites(second)).isZero();
+    }
+
+    @Test
     void aSlowReadIsHedgedAlthoughItsNodeRespondsToProbes() {
         first.holds = line -> line.contains("/kv/");
         connect(both());

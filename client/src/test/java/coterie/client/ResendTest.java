@@ -69,6 +69,13 @@ class ResendTest {
     }
 
     @Test
+    void aBatchIsNotResentIfItsReadWouldSeeItsLaterWrite() {
+        dropFirstWrite();
+        client.batch().get(bucket, "k").add(bucket, "k", "v").send().join();
+        assertThat(node.count("POST")).isOne();
+    }
+
+    @Test
     void aRejectionInAResentBatchLeavesTheOutcomeUnknown() {
         node.documents.put("/v1/batch", "{'status':409,'problem':{}}");
         dropFirstWrite();
