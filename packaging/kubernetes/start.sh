@@ -24,8 +24,12 @@ fetch_members() {
         members=$(sed -n '1s/^/Authorization: Bearer /p' "$COTERIE_ROOT_TOKEN_FILE" |
             curl -fsS --noproxy '*' --max-time 10 ${ca:+--cacert "$ca"} -H @- \
                 "$scheme://$(host_of "$pod"):$http_port/v1/cluster") || continue
-        # A new cluster has no leader until bootstrap.sh has run in all three pods.
-        case $members in *'"leader":null'*) continue ;; esac
+        # A new cluster has no leader until bootstrap.sh has run in all three pods. A member that has run before
+        # has an HTTP address, and rejoins without a leader.
+        case $members in
+            *":$http_port\",\"peer\":\"$address\""*) ;;
+            *'"leader":null'*) continue ;;
+        esac
         contact=$pod
         return
     done

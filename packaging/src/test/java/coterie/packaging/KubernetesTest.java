@@ -216,7 +216,7 @@ class KubernetesTest {
             throws Exception {
         String members =
                 """
-                {"members":[{"id":"coterie-30-x","http":"h:1","peer":"coterie-30.%3$s:9101"},\
+                {"leader":null,"members":[{"id":"coterie-30-x","http":"h:1","peer":"coterie-30.%3$s:9101"},\
                 {"id":"%2$s","http":"%1$s.%3$s:8101","peer":"%1$s.%3$s:9101","zone":"default"}]}
                 """
                         .formatted(name, id, "coterie-peers.ns.svc");
