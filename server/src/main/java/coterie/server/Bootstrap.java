@@ -45,7 +45,8 @@ import org.slf4j.LoggerFactory;
  * @param isFirstStart whether the node has not run with this metadata log before
  * @param isBootstrapping whether the node bootstraps a cluster now, or began to earlier and has not
  *     yet connected to the other initial members
- * @param isPrepared whether this is the first start on a directory from {@link InitialMember}
+ * @param isPrepared whether the directory is from {@link InitialMember}, and its cluster has not
+ *     formed yet
  */
 record Bootstrap(
         ClusterId clusterId,
@@ -140,8 +141,15 @@ record Bootstrap(
         requireConsistentDirectory(identity, directory, metadata.membership());
         requireSameRegion(identity, metadata.membership().member(identity.id()));
         Set<NodeId> listedMembers = identity.initialMembers().keySet();
-        if (listedMembers.isEmpty() && hasNeverRun(directory, storedLog, metadata)) {
-            return new Bootstrap(clusterId, storedLog, partitioner, true, true, true);
+        if (listedMembers.isEmpty() && hasNotFormed(storedLog, metadata)) {
+            boolean isFirstStart = hasNeverRun(directory);
+            return new Bootstrap(
+                    clusterId,
+                    storedLog,
+                    partitioner,
+                    isFirstStart,
+                    isFirstStart || isBootstrapping,
+                    true);
         }
         Set<NodeId> members = metadata.membership().states().keySet();
         Set<NodeId> currentAndFormerPeers = new TreeSet<>(members);
@@ -168,14 +176,16 @@ record Bootstrap(
         return resumed;
     }
 
-    /** The metadata is checked too, because an established member may have lost the other files. */
-    private static boolean hasNeverRun(
-            LockedDirectory directory, MetadataLogFile.Content storedLog, ClusterMetadata metadata)
-            throws StartException {
+    /** Members announce their HTTP addresses as soon as their cluster has a leader. */
+    private static boolean hasNotFormed(
+            MetadataLogFile.Content storedLog, ClusterMetadata metadata) {
         return !storedLog.initialMembers().isEmpty()
                 && metadata.addresses().values().stream()
-                        .allMatch(address -> address.http() == null)
-                && directory.hasMissingShards()
+                        .allMatch(address -> address.http() == null);
+    }
+
+    private static boolean hasNeverRun(LockedDirectory directory) throws StartException {
+        return directory.hasMissingShards()
                 && RunHistoryFile.read(directory.runHistoryFile()).localRuns().isEmpty();
     }
 

@@ -55,6 +55,10 @@ class BootstrapCommandTest {
         bootstrap(config(0)).assertSuccess();
         bootstrap(config(1)).assertSuccess();
         assertThat(bootstrap(config(1)).err()).contains("already belongs to the node n1");
+        try (NodeUnderTest restarted = serve(0)) {
+            assertThat(restarted.nextLine()).startsWith("ready ");
+            restarted.kill();
+        }
 
         try (NodeUnderTest first = serve(0);
                 NodeUnderTest second = serve(1)) {
