@@ -170,6 +170,12 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
         private int consecutiveRejections;
         private long requestedNanos;
 
+        /** A bypassed replica can be asked again, and may then answer both requests. */
+        private long requestId;
+
+        /** At most once for each page, so that slow replicas do not take turns for ever. */
+        private boolean hasBypassed;
+
         ReplicaKeyStream(
                 PartitionReplicas replicas,
                 List<ReplicaKeyStream> partitionStreams,
@@ -287,7 +293,10 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
             NodeId next = replicas.candidates.peek();
             if (replicas.plan != null) {
                 dropIfOverdue(true);
-            } else if (next != null && shard().canCoordinate(next)) {
+            } else if (!hasBypassed && next != null && shard().canCoordinate(next)) {
+                hasBypassed = true;
+                // It is still needed if its replacement fails.
+                replicas.candidates.add(stalled);
                 onFailed(stalled, ReplicaState.TIMEOUT);
             }
         }
@@ -374,6 +383,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
         }
 
         private PeerRequest<R> pageRequest(long id) {
+            requestId = id;
             return source.pageRequest(
                     new PeerRequest.ListKeys(
                             id,
@@ -388,7 +398,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
 
         @Override
         public void onRejected(NodeId from, PeerReply.Refused rejection) {
-            if (shard().fetchRingIfNewer(from, rejection)) {
+            if (shard().fetchRingIfNewer(from, rejection) || rejection.id() != requestId) {
                 return;
             }
             if (source.isRetryable(rejection.reason())) {
@@ -405,7 +415,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
          * rejection forever.
          */
         private void retryReplicaLast(NodeId node) {
-            if (!isStale() && node.equals(replica)) {
+            if (!isStale() && node.equals(replica) && isAwaitingPage()) {
                 abandonReplica(node, stateOnTimeout);
                 replicas.candidates.add(node);
                 fetch();
@@ -414,7 +424,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
 
         @Override
         public void onReply(NodeId from, R reply) {
-            if (isStale() || !from.equals(replica)) {
+            if (isStale() || !from.equals(replica) || reply.id() != requestId) {
                 return;
             }
             ListingSource.Page nextPage = source.toPage(reply);
@@ -425,6 +435,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
             page.addAll(nextPage.entries());
             isVerified = nextPage.isVerified();
             consecutiveRejections = 0;
+            hasBypassed = false;
             resumeAfter = nextPage.resumeAfter();
             // Small pages would take too long to skip a long run of deleted keys.
             boolean hasOnlyDeletedKeys =
@@ -446,7 +457,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
 
         @Override
         public void onFailed(NodeId to, ReplicaState state) {
-            if (!isStale() && to.equals(replica)) {
+            if (!isStale() && to.equals(replica) && isAwaitingPage()) {
                 shard().recordEvent(Event.LISTING_TRIED_NEXT);
                 abandonReplica(to, state);
                 fetch();

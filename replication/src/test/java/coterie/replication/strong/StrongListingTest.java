@@ -74,6 +74,20 @@ class StrongListingTest {
     }
 
     @Test
+    void aSlowReplicaIsAskedAgainIfItsReplacementIsPaused() {
+        for (String paused : List.of("n2", "n3", "n4")) {
+            ScriptedCluster slow = bootstrap(NODES.size());
+            putOrDelete(slow, "n1", "k", "v");
+            slow.delayMessages(150);
+            slow.setMessageFilter((to, _) -> !to.value().equals(paused));
+
+            assertThat(StrongScriptedCluster.listAllKeys(slow, "n1", "", MAX_LIMIT))
+                    .as("without %s", paused)
+                    .containsExactly("k");
+        }
+    }
+
+    @Test
     void listingFailsWithoutAMajority() {
         putAll();
         List.of("n2", "n3", "n4").forEach(cluster::crash);
