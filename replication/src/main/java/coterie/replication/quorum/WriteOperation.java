@@ -208,8 +208,9 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     private void onSlowDisk() {
-        boolean canDoWithoutSelf =
-                round.quorum().required() + hintedPrimaries.size() < round.quorum().n();
+        // Replicas in other regions get hints too, but are not part of a local quorum.
+        long unavailable = hintedPrimaries.stream().filter(round.primaries()::contains).count();
+        boolean canDoWithoutSelf = round.quorum().required() + unavailable < round.quorum().n();
         if (redirect != null && payload == null && !redirect.tryWithdraw(canDoWithoutSelf)) {
             slowDiskTimer = schedule(WriteRedirect.RECHECK_NANOS, this::onSlowDisk);
         }

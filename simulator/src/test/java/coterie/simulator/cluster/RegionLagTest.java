@@ -106,6 +106,22 @@ class RegionLagTest {
     }
 
     @Test
+    void aWriteBypassesAHungDiskAlthoughTheOtherRegionIsUnreachable() {
+        Regions regions = new Regions(true);
+        regions.isolateEast();
+        Machine sick = regions.globalPrimaries("x").getFirst();
+        regions.put(sick, "x", Quorum.Kind.LOCAL);
+        IntStream.range(0, sick.shardCount()).forEach(sick::hangDisk);
+        // This write occupies the storage writer.
+        regions.put(sick, "x", Quorum.Kind.LOCAL);
+        long start = regions.cluster.scheduler().now();
+
+        assertThat(regions.put(sick, "x", Quorum.Kind.LOCAL))
+                .isInstanceOf(WriteOutcome.Written.class);
+        assertThat(regions.cluster.scheduler().now() - start).isLessThan(300 * Scenario.MILLIS);
+    }
+
+    @Test
     void regionLagsWithoutHintsToo() {
         Regions regions = new Regions(false);
         regions.isolateEast();
