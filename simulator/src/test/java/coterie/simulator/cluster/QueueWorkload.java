@@ -209,19 +209,20 @@ final class QueueWorkload implements Interceptor {
                                 PREFIX.bucket(), PREFIX.bytes(), null, 1_000, TIMEOUT_NANOS),
                         outcome -> {
                             if (outcome instanceof ListOutcome.Listed page) {
-                                List<Key> found =
-                                        page.keys().stream()
-                                                .map(key -> Key.of(PREFIX.bucket(), key))
-                                                .toList();
-                                jobs.keySet()
-                                        .forEach(key ->
-                                                check(
-                                                        "a listing",
-                                                        key,
-                                                        found.contains(key),
-                                                        startNanos));
+                                checkListing(page, startNanos);
                             }
                         });
+    }
+
+    /** A slow listing ends with a short page, which says nothing about later keys. */
+    private void checkListing(ListOutcome.Listed page, long startNanos) {
+        List<Key> found = page.keys().stream().map(key -> Key.of(PREFIX.bucket(), key)).toList();
+        byte[] next = page.next();
+        for (Key key : jobs.keySet()) {
+            if (next == null || KeyRange.order(false).compare(key.bytes(), next) <= 0) {
+                check("a listing", key, found.contains(key), startNanos);
+            }
+        }
     }
 
     private void check(String reader, Key key, boolean isFound, long startNanos) {
