@@ -173,6 +173,8 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
         /** A bypassed replica can be asked again, and may then answer both requests. */
         private long requestId;
 
+        private int fetchCount;
+
         /** At most once for each page, so that slow replicas do not take turns for ever. */
         private boolean hasBypassed;
 
@@ -204,7 +206,9 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
                 replica = node;
                 stateOnTimeout = ReplicaState.TIMEOUT;
                 requestedNanos = shard().environment().nanos();
-                if (trySend(node, this::pageRequest, this)) {
+                requestId = -1;
+                int fetchNumber = ++fetchCount;
+                if (trySend(node, id -> pageRequest(id, fetchNumber), this)) {
                     return;
                 }
                 abandonReplica(node, ReplicaState.UNREACHABLE);
@@ -382,8 +386,11 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
             }
         }
 
-        private PeerRequest<R> pageRequest(long id) {
-            requestId = id;
+        private PeerRequest<R> pageRequest(long id, int fetchNumber) {
+            // Congestion can delay a request until a later one has replaced it.
+            if (fetchNumber == fetchCount) {
+                requestId = id;
+            }
             return source.pageRequest(
                     new PeerRequest.ListKeys(
                             id,
