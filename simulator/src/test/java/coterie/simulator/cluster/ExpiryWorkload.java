@@ -309,8 +309,8 @@ final class ExpiryWorkload {
                 key,
                 found -> {
                     if (node.clusterMillis() == Value.NO_TIME) {
-                        return; // The clock stepped during the read, so the API would reject the
-                                // write.
+                        // The clock stepped during the read, so the API would reject the write.
+                        return;
                     }
                     Siblings replaced = random.nextBoolean() ? found : Siblings.NONE;
                     PutRequest put =
