@@ -18,6 +18,7 @@ import coterie.replication.membership.RingController;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.membership.metadata.Credential;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.ClusterClock;
 import coterie.replication.shard.Environment;
@@ -40,6 +41,7 @@ import coterie.ring.Topology;
 import coterie.storage.ShardMap;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -310,6 +312,12 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     @Override
     public ClusterMetadata metadata() {
         return view.metadata();
+    }
+
+    @Override
+    public Map<String, Credential> credentials() {
+        ClusterMetadata newer = metadataLog == null ? null : metadataLog.unstorableMetadata();
+        return (newer == null ? metadata() : newer).credentials();
     }
 
     @Override

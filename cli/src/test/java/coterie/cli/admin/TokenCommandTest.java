@@ -4,14 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
+import coterie.cli.testkit.PartitionableCluster;
 import coterie.config.SettingSources;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("ci")
 class TokenCommandTest {
@@ -57,6 +61,54 @@ class TokenCommandTest {
             assertThat(cluster.run(0, "token", "list", last).assertSuccess())
                     .containsPattern("ops +token +admin");
             assertRolesAreCheckedBeforeAnyChange(cluster, last);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRevocationAppliesOnAMemberThatCannotStoreIt(boolean isLeader) throws Exception {
+        Path data = directory.resolve("data");
+        try (EmbeddedCluster cluster = new EmbeddedCluster(data, 3, new SettingSources())) {
+            cluster.awaitClusterId();
+            String leader = cluster.api(0).getJson("/v1/cluster").path("leader").asText();
+            int full = (Integer.parseInt(leader.substring(1)) - (isLeader ? 1 : 0)) % 3;
+            int other = (full + 1) % 3;
+            String admin =
+                    tokenFileOption(cluster.run(0, "token", "create", "ops", "--role=admin"));
+            String app =
+                    tokenFileOption(
+                            cluster.run(0, "token", "create", "app", "--role=admin", admin));
+            for (int node : new int[] {full, other}) {
+                PartitionableCluster.await(
+                        "the token is stored",
+                        () -> cluster.run(node, "token", "list", app).out().contains("app"));
+            }
+            blockMetadataFile(data.resolve(PartitionableCluster.id(full)));
+
+            // The first attempt may end without a result while the leader changes.
+            PartitionableCluster.await(
+                    "the token is revoked",
+                    () -> {
+                        cluster.run(other, "token", "revoke", "app", admin);
+                        return cluster.run(other, "token", "list", app).err().contains("revoked");
+                    });
+
+            PartitionableCluster.await(
+                    "the token is rejected",
+                    () -> cluster.run(full, "token", "list", app).err().contains("revoked"));
+            cluster.run(full, "delete", "b", "k", admin).assertSuccess();
+        }
+    }
+
+    /** Fails every save, as a full disk does, while the node reports no disk fault. */
+    private static void blockMetadataFile(Path data) throws IOException {
+        Path temporaryFile = data.resolve("coterie.agreement.tmp");
+        while (!Files.isDirectory(temporaryFile)) {
+            try {
+                Files.createDirectory(temporaryFile);
+            } catch (FileAlreadyExistsException _) {
+                // A save is in progress.
+            }
         }
     }
 

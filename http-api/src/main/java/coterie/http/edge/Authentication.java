@@ -87,7 +87,7 @@ public final class Authentication {
      * access.
      */
     public boolean isDisabled() {
-        return cluster.metadata().credentials().isEmpty() && rootTokens.isEmpty();
+        return cluster.credentials().isEmpty() && rootTokens.isEmpty();
     }
 
     /** The caller of a request without credentials, or null if such requests are rejected. */
@@ -142,7 +142,7 @@ public final class Authentication {
     }
 
     private Map<String, Credential> credentials() {
-        return cluster.metadata().credentials();
+        return cluster.credentials();
     }
 
     /**

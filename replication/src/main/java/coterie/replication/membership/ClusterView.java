@@ -3,6 +3,7 @@ package coterie.replication.membership;
 import coterie.replication.api.Health;
 import coterie.replication.api.Quorum;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.Credential;
 import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
@@ -13,6 +14,7 @@ import coterie.ring.Ring;
 import coterie.ring.Topology;
 import coterie.storage.version.Value;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** One node's view of the cluster's metadata and of its members' reachability. Thread-safe. */
@@ -23,6 +25,11 @@ public interface ClusterView {
 
     /** The latest cluster metadata that this node knows. */
     ClusterMetadata metadata();
+
+    /** The credentials that are in force. A revocation does not wait for a full or slow disk. */
+    default Map<String, Credential> credentials() {
+        return metadata().credentials();
+    }
 
     /** The rings that this node's requests use. */
     Topology topology();

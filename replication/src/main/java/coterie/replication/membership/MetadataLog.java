@@ -77,7 +77,7 @@ public final class MetadataLog {
     private Candidacy candidacy;
     private Runnable leaderListener = () -> {};
     private long confirmedNanos;
-    private volatile boolean hasUnstorableMetadata;
+    private volatile @Nullable ClusterMetadata unstorableMetadata;
     private volatile MetadataLogView view = MetadataLogView.EMPTY;
     private volatile @Nullable ClusterMetadata publishedMetadata;
 
@@ -170,8 +170,15 @@ public final class MetadataLog {
         if (hasCapacity()) {
             applyEffects(log.tick(nowNanos));
         }
-        hasUnstorableMetadata =
-                isSaveStalled() && !Objects.equals(stateMachine.state(), publishedMetadata);
+        updateUnstorableMetadata();
+    }
+
+    /** Once set, it lasts until the disk has caught up, so that no revoked token returns. */
+    private void updateUnstorableMetadata() {
+        if (unstorableMetadata != null || isSaveStalled()) {
+            ClusterMetadata learned = stateMachine.state();
+            unstorableMetadata = Objects.equals(learned, publishedMetadata) ? null : learned;
+        }
     }
 
     private void updateView() {
@@ -192,7 +199,12 @@ public final class MetadataLog {
      * Callable from any thread.
      */
     public boolean hasUnstorableMetadata() {
-        return hasUnstorableMetadata;
+        return unstorableMetadata != null;
+    }
+
+    /** That newer metadata, which is committed, or null. Callable from any thread. */
+    public @Nullable ClusterMetadata unstorableMetadata() {
+        return unstorableMetadata;
     }
 
     /** Handles a log message from a peer or from this node itself. */
@@ -379,6 +391,7 @@ public final class MetadataLog {
             publishedMetadata = state;
             metadataListeners.forEach(metadataListener -> metadataListener.accept(state));
             listener.onMetadataChanged(state);
+            updateUnstorableMetadata();
         }
     }
 

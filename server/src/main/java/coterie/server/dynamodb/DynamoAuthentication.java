@@ -65,7 +65,7 @@ record DynamoAuthentication(
     }
 
     private boolean isKeyIssuedByCluster(String keyId) {
-        Credential storedCredential = cluster.metadata().credentials().get(keyId);
+        Credential storedCredential = cluster.credentials().get(keyId);
         return keys.isEnabled() && storedCredential != null && !storedCredential.hash().isEmpty();
     }
 
@@ -95,6 +95,6 @@ record DynamoAuthentication(
     }
 
     private @Nullable Credential credential(SignedRequest signed) {
-        return cluster.metadata().credentials().get(signed.accessKeyId());
+        return cluster.credentials().get(signed.accessKeyId());
     }
 }
