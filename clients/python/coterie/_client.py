@@ -9,14 +9,13 @@ from typing import Literal, TypeVar
 import httpx
 
 from ._buckets import Bucket, MapBucket, StrongBucket
+from ._connections import Connections
 from ._nodes import Node, NodeSelector
 from ._transport import Transport
 from ._values import JSON, Codec
 
 T = TypeVar("T")
 Replicas = int | Literal["one", "quorum", "all"]
-
-MAX_IDLE_CONNECTIONS = 64
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -60,12 +59,11 @@ class Coterie:
             raise ValueError(f"timeout is {timeout} and attempts is {attempts}, but both must be positive")
         if token and not re.fullmatch("[!-~]+", token := token.strip()):
             raise ValueError("the access token must consist of visible ASCII characters")
-        # The calling threads limit the connections. With a limit here, a frozen node could occupy all of them.
-        limits = httpx.Limits(max_connections=None, max_keepalive_connections=MAX_IDLE_CONNECTIONS)
-        http = httpx.Client(verify=tls or ssl.create_default_context(), limits=limits, trust_env=False)
+        connections = Connections(tls or ssl.create_default_context())
+        http = httpx.Client(transport=connections, trust_env=False)
         nodes = NodeSelector([Node(url, http) for url in urls], region, fail_over_to_other_regions)
         headers = {"Authorization": f"Bearer {token}"} if token else {}
-        self._transport = Transport(http, nodes, headers, timeout, attempts)
+        self._transport = Transport(http, connections, nodes, headers, timeout, attempts)
 
     def bucket(
         self, name: str, merge: Callable[[T, T], T], *, codec: Codec[T] = JSON, options: Options = Options()

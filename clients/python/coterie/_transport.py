@@ -11,6 +11,7 @@ from time import monotonic, sleep
 
 import httpx
 
+from ._connections import Connections
 from ._errors import TRANSIENT, CoterieError, UnavailableError, problem
 from ._nodes import HedgeBudget, Node, NodeSelector, in_background
 
@@ -34,6 +35,7 @@ class Request:
 @dataclass(frozen=True)
 class Transport:
     http: httpx.Client
+    connections: Connections
     nodes: NodeSelector
     headers: dict[str, str] = field(repr=False)
     timeout: float
@@ -43,7 +45,12 @@ class Transport:
 
     def send(self, request: Request) -> httpx.Response:
         """Returns a successful response, or a read's 404 for a missing key."""
-        return _Call(self, request).run()
+        call = _Call(self, request)
+        try:
+            return call.run()
+        finally:
+            for message in call.sent:
+                self.connections.abort(message)
 
 
 class _Call:
@@ -59,6 +66,7 @@ class _Call:
         self.turn = next(transport.turns)
         self.retry_until = monotonic() + MAX_RETRY_WINDOW
         self.tried: list[Node] = []
+        self.sent: list[httpx.Request] = []
         self.running: dict[Future[httpx.Response], tuple[Node, float]] = {}
         self.not_before: dict[Node, float] = {}
         self.failures: dict[Node, str] = {}
@@ -121,6 +129,7 @@ class _Call:
             timeout=httpx.Timeout(self.timeout, connect=self.timeout / 2),
         )
         self.tried.append(node)
+        self.sent.append(message)
         self.running[in_background(lambda: http.send(message))] = node, monotonic()
 
     def check(self, node: Node) -> None:

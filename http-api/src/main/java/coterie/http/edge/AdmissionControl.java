@@ -44,7 +44,7 @@ public final class AdmissionControl {
      */
     void admit(HttpExchange exchange, long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
         shedders.computeIfAbsent(exchange.context().nettyEventLoop(), LoadShedder::of)
-                .admit(
+                .onArrival(
                         timeoutNanos,
                         onAdmitted,
                         () -> {

@@ -35,12 +35,20 @@ final class LoadShedder {
 
     static final int MAX_WAITING = 8192;
 
+    /** After this long without a request, the event loop may have been frozen. */
+    static final long PAUSE_NANOS = 500_000_000L;
+
+    /** The time that an event loop gets to read what has arrived during a pause. */
+    static final long BACKLOG_NANOS = 5_000_000_000L;
+
     private final Executor endOfIteration;
     private final Executor nextIteration;
     private final LongSupplier nanoClock;
     private final Queue<WaitingRequest> waiting = new ArrayDeque<>();
     private int startedCount;
     private boolean isResetScheduled;
+    private long lastArrivalNanos;
+    private long resumedNanos;
 
     private record WaitingRequest(
             long enqueuedNanos, long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {}
@@ -54,6 +62,7 @@ final class LoadShedder {
         this.endOfIteration = endOfIteration;
         this.nextIteration = nextIteration;
         this.nanoClock = nanoClock;
+        this.lastArrivalNanos = nanoClock.getAsLong() - PAUSE_NANOS;
     }
 
     static LoadShedder of(EventLoop loop) {
@@ -62,6 +71,25 @@ final class LoadShedder {
                     var _ = loop.schedule(task, 1, TimeUnit.NANOSECONDS);
                 };
         return new LoadShedder(loop, nextIteration, System::nanoTime);
+    }
+
+    /**
+     * {@linkplain #admit Admits} a request that has just been read. After a pause, it first lets
+     * the event loop poll again, which reveals a disconnect behind the request. Such a client may
+     * long have continued at another node, and its old write would undo its newer ones.
+     */
+    void onArrival(long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
+        long now = nanoClock.getAsLong();
+        if (now - lastArrivalNanos >= PAUSE_NANOS) {
+            resumedNanos = now;
+        }
+        lastArrivalNanos = now;
+        if (now - resumedNanos < BACKLOG_NANOS) {
+            endOfIteration.execute(
+                    () -> nextIteration.execute(() -> admit(timeoutNanos, onAdmitted, onShed)));
+        } else {
+            admit(timeoutNanos, onAdmitted, onShed);
+        }
     }
 
     /**

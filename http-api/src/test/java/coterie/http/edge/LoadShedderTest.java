@@ -94,6 +94,23 @@ class LoadShedderTest {
     }
 
     @Test
+    void requestsWaitForAnotherPollOnlyAfterAPause() {
+        long step = LoadShedder.PAUSE_NANOS - 1;
+        for (int pauses = 0; pauses < 2; pauses++) {
+            for (long elapsed = 0; elapsed < 2 * LoadShedder.BACKLOG_NANOS; elapsed += step) {
+                started.clear();
+                shedder.onArrival(TIMEOUT, _ -> started.add(1), () -> shed.add(1));
+                runIteration();
+                assertThat(started).hasSize(elapsed < LoadShedder.BACKLOG_NANOS ? 0 : 1);
+                now += step;
+                runIteration();
+                assertThat(started).hasSize(1);
+            }
+            now++;
+        }
+    }
+
+    @Test
     void newRequestDoesNotOvertakeQueuedRequests() {
         admit(0, LoadShedder.MAX_STARTS_PER_ITERATION + 1);
         runIteration();
