@@ -83,15 +83,20 @@ final class MemberAssessment {
             reportDegraded.accept(
                     " has a shard whose disk has failed. Check the disk, then restart it.");
         } else if (report.health().isDiskFault()) {
-            String cause =
-                    switch (report.health()) {
-                        case DISK_SLOW ->
-                                "a slow disk: its syncs take far longer than those of its peers";
-                        case DISK_HUNG -> "a hung disk: a sync does not return";
-                        default -> "a failed disk: writes return errors";
-                    };
-            reportDegraded.accept(" has " + cause + ". Check the disk, or replace the node.");
+            reportDegraded.accept(diskFault(report.health()));
         }
+    }
+
+    /** The text that follows the member's name. */
+    static String diskFault(Health health) {
+        String cause =
+                switch (health) {
+                    case DISK_SLOW ->
+                            "a slow disk: its syncs take far longer than those of its peers";
+                    case DISK_HUNG -> "a hung disk: a sync does not return";
+                    default -> "a failed disk: writes return errors";
+                };
+        return " has " + cause + ". Check the disk, or replace the node.";
     }
 
     private static Reason idSpaceWarning(String name, String bucket) {

@@ -114,9 +114,18 @@ public final class MemberReports {
         long startNanos = System.nanoTime();
         return CompletableFuture.completedFuture(producer)
                 .thenCompose(Supplier::get)
-                .thenApply(report -> Report.of(JSON.valueToTree(report).toString()))
+                .thenApply(MemberReports::write)
                 .exceptionally(_ -> Report.unavailable(ReplicaState.FAILED))
                 .thenApply(report -> new CachedReport(report, System.nanoTime() - startNanos));
+    }
+
+    private static Report write(Object report) {
+        return Report.of(JSON.valueToTree(report).toString());
+    }
+
+    /** Returns a report as another member would read it. */
+    public static <T> MemberResponse<T> roundTrip(Topic<T> topic, T report) {
+        return read(topic, write(report));
     }
 
     /**

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import coterie.console.MemberReports.MemberResponse;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.Health;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
@@ -21,6 +22,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -107,11 +109,13 @@ public record SafetyAssessment(
      *
      * @param ring the ring that serves reads
      * @param replicaCounts every N in use
+     * @param healthOf what the members have announced, in case their reports are late
      */
     public static SafetyAssessment of(
             Ring ring,
             SortedSet<Integer> replicaCounts,
-            SortedMap<NodeId, MemberResponse<SafetyReport>> responses) {
+            SortedMap<NodeId, MemberResponse<SafetyReport>> responses,
+            Function<NodeId, Health> healthOf) {
         List<SafetyReport> reports =
                 responses.values().stream()
                         .map(MemberResponse::report)
@@ -138,7 +142,12 @@ public record SafetyAssessment(
                 .filter(member -> !regions.isInUnreachableRegion(member.getKey()))
                 .sorted(Comparator.comparing(member -> !isMissingOrSick(member.getValue())))
                 .forEach(member ->
-                        checkMember(member.getKey(), member.getValue(), partitions, reasons));
+                        checkMember(
+                                member.getKey(),
+                                member.getValue(),
+                                healthOf.apply(member.getKey()),
+                                partitions,
+                                reasons));
         LagAssessment lag = new LagAssessment(ring, responses);
         reasons.addAll(lag.reasons());
         reasons.sort(Comparator.comparing(Reason::verdict).reversed());
@@ -262,6 +271,7 @@ public record SafetyAssessment(
     private static void checkMember(
             NodeId id,
             MemberResponse<SafetyReport> response,
+            Health health,
             List<Partition> partitions,
             List<Reason> reasons) {
         String name = id.value();
@@ -272,6 +282,8 @@ public record SafetyAssessment(
         SafetyReport report = response.report();
         if (report != null) {
             MemberAssessment.check(name, report, reasons);
+        } else if (response.state() == ReplicaState.TIMEOUT && health.isDiskFault()) {
+            reasons.add(new Reason(Verdict.DEGRADED, name + MemberAssessment.diskFault(health)));
         } else if (isMissing(response)) {
             reasons.add(
                     new Reason(

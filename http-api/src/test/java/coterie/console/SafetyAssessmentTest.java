@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 class SafetyAssessmentTest {
 
     private final SortedMap<NodeId, MemberResponse<SafetyReport>> responses = new TreeMap<>();
+    private Health announcedHealth = Health.HEALTHY;
 
     private static SafetyReport report(
             boolean full,
@@ -92,13 +93,24 @@ class SafetyAssessmentTest {
                                 ReplicaState.OK,
                                 report(false, List.of(), Map.of(), StrongStatus.NONE))));
         return SafetyAssessment.of(
-                Ring.initial(ringMembers, 8), new TreeSet<>(List.of(replicaCounts)), responses);
+                Ring.initial(ringMembers, 8),
+                new TreeSet<>(List.of(replicaCounts)),
+                responses,
+                _ -> announcedHealth);
     }
 
     private static void assertVerdict(
             SafetyAssessment safety, Verdict verdict, String firstReason) {
         assertThat(safety.verdict()).isEqualTo(verdict);
         assertThat(safety.reasons().getFirst().text()).contains(firstReason);
+    }
+
+    @Test
+    void aSickMemberWhoseReportIsLateIsNamedWithItsFault() {
+        setFailure("n2", ReplicaState.TIMEOUT);
+        announcedHealth = Health.DISK_SLOW;
+
+        assertVerdict(assess(3, 3), Verdict.DEGRADED, "n2 has a slow disk");
     }
 
     @Test
@@ -221,7 +233,8 @@ class SafetyAssessmentTest {
                                 Map.of(
                                         self,
                                         new MemberReports.MemberResponse<>(
-                                                ReplicaState.OK, waitingReport))));
+                                                ReplicaState.OK, waitingReport))),
+                        _ -> announcedHealth);
 
         assertThat(safety.reasons())
                 .anyMatch(reason ->
@@ -291,7 +304,8 @@ class SafetyAssessmentTest {
                 .forEach(member ->
                         responses.putIfAbsent(
                                 member.id(), new MemberResponse<>(ReplicaState.OK, healthy)));
-        return SafetyAssessment.of(twoRegions(), new TreeSet<>(List.of(3)), responses);
+        return SafetyAssessment.of(
+                twoRegions(), new TreeSet<>(List.of(3)), responses, _ -> announcedHealth);
     }
 
     @Test

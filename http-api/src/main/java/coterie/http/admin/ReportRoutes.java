@@ -79,7 +79,12 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
         gatherAndRespond(
                 exchange,
                 SafetyReport.TOPIC,
-                responses -> SafetyAssessment.of(cluster.ring(), replicaCountsInUse(), responses));
+                responses ->
+                        SafetyAssessment.of(
+                                cluster.ring(),
+                                replicaCountsInUse(),
+                                responses,
+                                cluster::healthOf));
     }
 
     private SortedSet<Integer> replicaCountsInUse() {
