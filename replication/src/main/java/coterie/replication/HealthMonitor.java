@@ -163,6 +163,9 @@ final class HealthMonitor {
         if (health == healthOf(member)) {
             return false;
         }
+        if (healthOf(member) == Health.STARTING && health == Health.HEALTHY) {
+            shards.postToAll(each -> each.onMemberStarted(member));
+        }
         Map<NodeId, Health> updated = new TreeMap<>(unhealthyMembers);
         updated.put(member, health);
         updated.remove(member, Health.HEALTHY);

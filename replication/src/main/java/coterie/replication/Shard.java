@@ -181,6 +181,10 @@ public final class Shard {
         onMemberReachable(peer);
     }
 
+    void onMemberStarted(NodeId member) {
+        strongShard.onMemberStarted(member);
+    }
+
     void onMemberReachable(NodeId member) {
         hintDelivery.onPeerReachable(member);
         antiEntropy.onPeerReachable();

@@ -60,6 +60,11 @@ final class StrongCoordinator {
         this.forwarded = new ForwardedRequests(shard);
     }
 
+    /** A new process is slow for its first seconds, and no quorum hides a slow proposer. */
+    void onMemberStarted(NodeId member) {
+        selector.avoid(member);
+    }
+
     void execute(StrongRequest request, Consumer<StrongOutcome> listener) {
         if (request.isRead()) {
             int readAttempts = request.fencingToken() == null ? MAX_READ_ATTEMPTS : 1;

@@ -73,6 +73,7 @@ final class SickNodeCheck implements Interceptor {
     private final Map<String, Long> misses = new LinkedHashMap<>();
 
     private long beganNanos;
+    private long lastProposalToSickNanos;
 
     /**
      * @param isDropped selects messages to lose, as a planted fault
@@ -143,6 +144,9 @@ final class SickNodeCheck implements Interceptor {
             forwards.add(new Forward(to, write.key(), now()));
         } else if (message instanceof RegisterRequest.Propose proposal) {
             forwards.add(new Forward(to, proposal.key(), now()));
+            if (to.equals(sick.id())) {
+                lastProposalToSickNanos = now();
+            }
         }
         return isDropped.test(message) ? null : message;
     }
@@ -250,6 +254,11 @@ final class SickNodeCheck implements Interceptor {
         long recoveredNanos = now();
         advance(CALM_MILLIS);
         require(hasRecovered(), "the cluster has not recovered");
+        if (incident == Incident.RESTART) {
+            require(lastProposalToSickNanos < recoveredNanos, "a cold node is asked to propose");
+            advance(CALM_MILLIS);
+            require(lastProposalToSickNanos > recoveredNanos, "the node does not propose again");
+        }
         require(
                 sick.isRetired()
                         || forwards.stream()
