@@ -1,6 +1,9 @@
 package coterie.http.edge;
 
 import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.EventExecutor;
+import io.vertx.core.Vertx;
+import io.vertx.core.internal.VertxInternal;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
@@ -12,8 +15,12 @@ public final class AdmissionControl {
     private final RequestMeter meter;
     private final Map<EventLoop, LoadShedder> shedders = new ConcurrentHashMap<>();
 
-    public AdmissionControl(RequestMeter meter) {
+    public AdmissionControl(Vertx vertx, RequestMeter meter) {
         this.meter = meter;
+        // A shedder notices only the freezes after its creation.
+        for (EventExecutor loop : ((VertxInternal) vertx).nettyEventLoopGroup()) {
+            shedders.computeIfAbsent((EventLoop) loop, LoadShedder::of);
+        }
     }
 
     /**

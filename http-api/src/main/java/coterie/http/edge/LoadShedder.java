@@ -35,10 +35,13 @@ final class LoadShedder {
 
     static final int MAX_WAITING = 8192;
 
-    /** After this long without a request, the event loop may have been frozen. */
-    static final long PAUSE_NANOS = 500_000_000L;
+    /** Tells an idle event loop from a frozen one. */
+    static final long TICK_NANOS = 500_000_000L;
 
-    /** The time that an event loop gets to read what has arrived during a pause. */
+    /** A longer gap between ticks is a freeze. The clients leave a silent node after a second. */
+    static final long FREEZE_NANOS = 900_000_000L;
+
+    /** The time that an event loop gets to read what has arrived during a freeze. */
     static final long BACKLOG_NANOS = 5_000_000_000L;
 
     private final Executor endOfIteration;
@@ -47,7 +50,7 @@ final class LoadShedder {
     private final Queue<WaitingRequest> waiting = new ArrayDeque<>();
     private int startedCount;
     private boolean isResetScheduled;
-    private long lastArrivalNanos;
+    private long lastTickNanos;
     private long resumedNanos;
 
     private record WaitingRequest(
@@ -62,7 +65,8 @@ final class LoadShedder {
         this.endOfIteration = endOfIteration;
         this.nextIteration = nextIteration;
         this.nanoClock = nanoClock;
-        this.lastArrivalNanos = nanoClock.getAsLong() - PAUSE_NANOS;
+        this.lastTickNanos = nanoClock.getAsLong();
+        this.resumedNanos = lastTickNanos - BACKLOG_NANOS;
     }
 
     static LoadShedder of(EventLoop loop) {
@@ -70,21 +74,31 @@ final class LoadShedder {
                 task -> {
                     var _ = loop.schedule(task, 1, TimeUnit.NANOSECONDS);
                 };
-        return new LoadShedder(loop, nextIteration, System::nanoTime);
+        LoadShedder shedder = new LoadShedder(loop, nextIteration, System::nanoTime);
+        // Aligned with the node's other timers, to share their wake-ups.
+        long delayNanos = TICK_NANOS - Math.floorMod(System.nanoTime(), TICK_NANOS);
+        var _ =
+                loop.scheduleAtFixedRate(
+                        shedder::tick, delayNanos, TICK_NANOS, TimeUnit.NANOSECONDS);
+        return shedder;
+    }
+
+    void tick() {
+        long now = nanoClock.getAsLong();
+        if (now - lastTickNanos >= FREEZE_NANOS) {
+            resumedNanos = now;
+        }
+        lastTickNanos = now;
     }
 
     /**
-     * {@linkplain #admit Admits} a request that has just been read. After a pause, it first lets
+     * {@linkplain #admit Admits} a request that has just been read. After a freeze, it first lets
      * the event loop poll again, which reveals a disconnect behind the request. Such a client may
      * long have continued at another node, and its old write would undo its newer ones.
      */
     void onArrival(long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
-        long now = nanoClock.getAsLong();
-        if (now - lastArrivalNanos >= PAUSE_NANOS) {
-            resumedNanos = now;
-        }
-        lastArrivalNanos = now;
-        if (now - resumedNanos < BACKLOG_NANOS) {
+        tick();
+        if (lastTickNanos - resumedNanos < BACKLOG_NANOS) {
             endOfIteration.execute(
                     () -> nextIteration.execute(() -> admit(timeoutNanos, onAdmitted, onShed)));
         } else {

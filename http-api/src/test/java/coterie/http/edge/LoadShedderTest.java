@@ -19,6 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which requests start in which iteration of an event loop, and which are shed. */
 class LoadShedderTest {
@@ -93,21 +95,33 @@ class LoadShedderTest {
         assertThat(shed).isEmpty();
     }
 
-    @Test
-    void requestsWaitForAnotherPollOnlyAfterAPause() {
-        long step = LoadShedder.PAUSE_NANOS - 1;
-        for (int pauses = 0; pauses < 2; pauses++) {
-            for (long elapsed = 0; elapsed < 2 * LoadShedder.BACKLOG_NANOS; elapsed += step) {
-                started.clear();
-                shedder.onArrival(TIMEOUT, _ -> started.add(1), () -> shed.add(1));
-                runIteration();
-                assertThat(started).hasSize(elapsed < LoadShedder.BACKLOG_NANOS ? 0 : 1);
-                now += step;
-                runIteration();
-                assertThat(started).hasSize(1);
-            }
-            now++;
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void requestsWaitForAnotherPollOnlyAfterAFreeze(boolean ticksFirst) {
+        assertThat(arrivalWaitsForAnotherPoll()).isFalse();
+
+        now += LoadShedder.FREEZE_NANOS;
+        if (ticksFirst) {
+            shedder.tick();
         }
+        assertThat(arrivalWaitsForAnotherPoll()).isTrue();
+        assertThat(arrivalWaitsForAnotherPoll()).isTrue();
+
+        for (long idle = 0; idle < LoadShedder.BACKLOG_NANOS; idle += LoadShedder.TICK_NANOS) {
+            now += LoadShedder.TICK_NANOS;
+            shedder.tick();
+        }
+        assertThat(arrivalWaitsForAnotherPoll()).isFalse();
+    }
+
+    private boolean arrivalWaitsForAnotherPoll() {
+        started.clear();
+        shedder.onArrival(TIMEOUT, _ -> started.add(1), () -> shed.add(1));
+        runIteration();
+        boolean isWaiting = started.isEmpty();
+        runIteration();
+        assertThat(started).hasSize(1);
+        return isWaiting;
     }
 
     @Test
