@@ -163,7 +163,10 @@ final class HealthMonitor {
         if (health == healthOf(member)) {
             return false;
         }
-        if (healthOf(member) == Health.STARTING && health == Health.HEALTHY) {
+        // Before 0.5 no peer would know, and the members would choose different proposers.
+        if (healthOf(member) == Health.STARTING
+                && health == Health.HEALTHY
+                && node.metadata().supports(ClusterVersion.V0_5)) {
             shards.postToAll(each -> each.onMemberStarted(member));
         }
         Map<NodeId, Health> updated = new TreeMap<>(unhealthyMembers);

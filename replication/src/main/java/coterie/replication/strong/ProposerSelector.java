@@ -9,6 +9,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +24,12 @@ final class ProposerSelector {
      */
     private static final long AVOID_NANOS = 3_000_000_000L;
 
+    /** A new process is slow for this long, and no quorum hides a slow proposer. */
+    private static final long COLD_NANOS = 3_000_000_000L;
+
     private final ShardContext shard;
     private final Map<NodeId, Long> avoidedUntilNanos = new TreeMap<>();
+    private final Map<NodeId, Long> coldUntilNanos = new TreeMap<>();
 
     ProposerSelector(ShardContext shard) {
         this.shard = shard;
@@ -36,15 +41,27 @@ final class ProposerSelector {
                 new ArrayDeque<>(
                         StrongPlacement.acceptorSet(shard, key).primariesByRing().getFirst());
         candidates.removeIf(node -> !node.equals(shard.self()) && !shard.isResponsive(node));
-        avoidedUntilNanos
-                .values()
-                .removeIf(untilNanos -> shard.environment().nanos() - untilNanos >= 0);
-        if (candidates.stream().anyMatch(this::isAvoided)) {
-            List<NodeId> avoided = candidates.stream().filter(this::isAvoided).toList();
-            candidates.removeAll(avoided);
-            candidates.addAll(avoided);
-        }
+        avoidedUntilNanos.values().removeIf(this::hasPassed);
+        coldUntilNanos.values().removeIf(this::hasPassed);
+        moveToEnd(candidates, coldUntilNanos::containsKey);
+        moveToEnd(candidates, this::isAvoided);
         return candidates;
+    }
+
+    private boolean hasPassed(long nanos) {
+        return shard.environment().nanos() - nanos >= 0;
+    }
+
+    private static void moveToEnd(Deque<NodeId> candidates, Predicate<NodeId> isMoved) {
+        if (candidates.stream().anyMatch(isMoved)) {
+            List<NodeId> moved = candidates.stream().filter(isMoved).toList();
+            candidates.removeAll(moved);
+            candidates.addAll(moved);
+        }
+    }
+
+    void onMemberStarted(NodeId member) {
+        coldUntilNanos.put(member, shard.environment().nanos() + COLD_NANOS);
     }
 
     /**

@@ -60,9 +60,8 @@ final class StrongCoordinator {
         this.forwarded = new ForwardedRequests(shard);
     }
 
-    /** A new process is slow for its first seconds, and no quorum hides a slow proposer. */
     void onMemberStarted(NodeId member) {
-        selector.avoid(member);
+        selector.onMemberStarted(member);
     }
 
     void execute(StrongRequest request, Consumer<StrongOutcome> listener) {
