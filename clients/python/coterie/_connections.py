@@ -4,17 +4,22 @@ import socket
 import ssl
 from contextlib import suppress
 from threading import Lock
+from time import monotonic
 from typing import Any
+from weakref import WeakSet
 
 import httpx
 
-MAX_IDLE_PER_NODE = 64
+MAX_IDLE = 64
+MAX_IDLE_SECONDS = 5
 
 
 class _Connection:
     """Carries one request at a time, and reconnects when necessary."""
 
-    def __init__(self, tls: ssl.SSLContext) -> None:
+    def __init__(self, tls: ssl.SSLContext, address: bytes) -> None:
+        self.address = address
+        self.used_at = monotonic()
         self.transport = httpx.HTTPTransport(verify=tls, trust_env=False)
         self.socket: socket.socket | None = None
 
@@ -25,19 +30,19 @@ class Connections(httpx.BaseTransport):
     def __init__(self, tls: ssl.SSLContext) -> None:
         self._tls = tls
         self._lock = Lock()
-        self._idle: dict[bytes, list[_Connection]] = {}
+        self._idle: list[_Connection] = []  # the least recently used first
+        self._aborted: WeakSet[httpx.Request] = WeakSet()
         self._busy: dict[httpx.Request, _Connection] = {}
         self._closed = False
 
     def handle_request(self, request: httpx.Request) -> httpx.Response:
         with self._lock:
-            idle = self._idle.setdefault(request.url.netloc, [])
-            connection = self._busy[request] = idle.pop() if idle else _Connection(self._tls)
+            connection = self._busy[request] = self._take(request.url.netloc)
 
         def on_event(name: str, details: dict[str, Any]) -> None:
             if name.endswith(("connect_tcp.complete", "start_tls.complete")):
                 connection.socket = details["return_value"].get_extra_info("socket")
-            elif name.endswith("send_request_headers.started") and request not in self._busy:
+            elif name.endswith("send_request_headers.started") and request in self._aborted:
                 raise httpx.ConnectError("the request was aborted")
 
         request.extensions = {**request.extensions, "trace": on_event}
@@ -47,15 +52,30 @@ class Connections(httpx.BaseTransport):
             return response
         finally:
             with self._lock:
-                if self._busy.pop(request, None) and not self._closed and len(idle) < MAX_IDLE_PER_NODE:
-                    idle.append(connection)
-                else:
+                del self._busy[request]
+                if self._closed or request in self._aborted:
                     connection.transport.close()
+                else:
+                    self._put_back(connection)
+
+    def _take(self, address: bytes) -> _Connection:
+        for connection in reversed(self._idle):
+            if connection.address == address:
+                self._idle.remove(connection)
+                return connection
+        return _Connection(self._tls, address)
+
+    def _put_back(self, connection: _Connection) -> None:
+        connection.used_at = now = monotonic()
+        self._idle.append(connection)
+        while len(self._idle) > MAX_IDLE or now - self._idle[0].used_at > MAX_IDLE_SECONDS:
+            self._idle.pop(0).transport.close()
 
     def abort(self, request: httpx.Request) -> None:
-        """Disconnects a request that is in progress, so that a frozen node does not run it later."""
+        """Stops a request unless it has ended, so that a frozen node does not run it later."""
         with self._lock, suppress(OSError):
-            connection = self._busy.pop(request, None)
+            self._aborted.add(request)
+            connection = self._busy.get(request)
             if connection and connection.socket:
                 # SSLSocket's override would drop the encryption while another thread may be sending.
                 socket.socket.shutdown(connection.socket, socket.SHUT_RDWR)
@@ -63,6 +83,5 @@ class Connections(httpx.BaseTransport):
     def close(self) -> None:
         with self._lock:
             self._closed = True
-            for idle in self._idle.values():
-                while idle:
-                    idle.pop().transport.close()
+            while self._idle:
+                self._idle.pop().transport.close()
