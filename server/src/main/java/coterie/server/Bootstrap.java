@@ -8,6 +8,7 @@ import coterie.replication.membership.BootstrapSnapshot;
 import coterie.replication.membership.JoinResponse;
 import coterie.replication.membership.StoredLogSummary;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.membership.metadata.MetadataCodec;
@@ -141,7 +142,7 @@ record Bootstrap(
         requireConsistentDirectory(identity, directory, metadata.membership());
         requireSameRegion(identity, metadata.membership().member(identity.id()));
         Set<NodeId> listedMembers = identity.initialMembers().keySet();
-        if (listedMembers.isEmpty() && hasNotFormed(storedLog, metadata)) {
+        if (listedMembers.isEmpty() && hasNotFormed(directory, metadata)) {
             boolean isFirstStart = hasNeverRun(directory);
             return new Bootstrap(
                     clusterId,
@@ -176,12 +177,9 @@ record Bootstrap(
         return resumed;
     }
 
-    /** Members announce their HTTP addresses as soon as their cluster has a leader. */
-    private static boolean hasNotFormed(
-            MetadataLogFile.Content storedLog, ClusterMetadata metadata) {
-        return !storedLog.initialMembers().isEmpty()
-                && metadata.addresses().values().stream()
-                        .allMatch(address -> address.http() == null);
+    /** {@link InitialMember} raises the directory's format ahead of the cluster's version. */
+    private static boolean hasNotFormed(LockedDirectory directory, ClusterMetadata metadata) {
+        return directory.hasLatestFormat() && !metadata.supports(ClusterVersion.LATEST);
     }
 
     private static boolean hasNeverRun(LockedDirectory directory) throws StartException {

@@ -2,7 +2,9 @@ package coterie.server;
 
 import coterie.config.NodeIdentity;
 import coterie.config.Settings;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.storage.lmdb.LockedDirectory;
+import java.io.IOException;
 
 /** Creates the data directory of a new cluster's member, without starting the node. */
 public final class InitialMember {
@@ -24,7 +26,13 @@ public final class InitialMember {
                                 .formatted(identity.dataDirectory(), directory.node()));
             }
             Bootstrap bootstrap = Bootstrap.createCluster(identity, settings, directory);
-            LmdbStorage.open(directory, bootstrap, identity, settings, host).unlock();
+            LmdbStorage storage = LmdbStorage.open(directory, bootstrap, identity, settings, host);
+            // There is no release to roll back to, so upgrade.hold must not apply to this one.
+            storage.raiseFormat(ClusterVersion.LATEST.directoryFormat());
+            storage.unlock();
+        } catch (IOException e) {
+            LmdbStorage.unlock(directory);
+            throw LmdbStorage.startFailure(identity, e);
         } catch (StartException | RuntimeException e) {
             LmdbStorage.unlock(directory);
             throw e;

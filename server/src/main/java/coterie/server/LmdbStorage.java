@@ -85,7 +85,7 @@ final class LmdbStorage implements Storage {
         }
     }
 
-    private static StartException startFailure(NodeIdentity identity, IOException e) {
+    static StartException startFailure(NodeIdentity identity, IOException e) {
         return e instanceof DirectoryRejectedException
                 ? new StartException(String.valueOf(e.getMessage()), e)
                 : new StartException(

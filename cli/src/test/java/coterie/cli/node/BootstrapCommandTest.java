@@ -1,16 +1,19 @@
 package coterie.cli.node;
 
 import static coterie.cli.testkit.PartitionableCluster.await;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -56,7 +59,14 @@ class BootstrapCommandTest {
         bootstrap(config(1)).assertSuccess();
         assertThat(bootstrap(config(1)).err()).contains("already belongs to the node n1");
         try (NodeUnderTest restarted = serve(0)) {
-            assertThat(restarted.nextLine()).startsWith("ready ");
+            // The only voter commits metadata before the other member has ever started.
+            String url = restarted.nextLine().substring("ready ".length());
+            Path metadata = directory.resolve("n0/coterie.agreement");
+            do {
+                new ApiClient(url)
+                        .request("PUT", "/v1/buckets/b", Map.of(), "{}".getBytes(ISO_8859_1));
+            } while (!Files.readString(metadata, ISO_8859_1)
+                    .contains(URI.create(url).getAuthority()));
             restarted.kill();
         }
 

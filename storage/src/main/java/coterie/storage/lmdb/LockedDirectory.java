@@ -157,6 +157,11 @@ public final class LockedDirectory implements AutoCloseable {
         return label == null ? null : label.node();
     }
 
+    /** Whether no earlier release can open the directory. */
+    public boolean hasLatestFormat() {
+        return label != null && label.format() == DirectoryLabel.LATEST_FORMAT;
+    }
+
     /** The file that stores the node's state of the metadata log. */
     public DurableFile metadataLogFile() {
         return new DurableFile(path, DataDirectory.METADATA_FILE_NAME);
