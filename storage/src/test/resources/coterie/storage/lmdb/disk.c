@@ -1,13 +1,13 @@
 /*
- * Injects disk faults for tests. Preloaded into a process, this library blocks or fails the calls that LMDB uses to
+ * Injects disk faults for tests. Preloaded into a process, this library blocks or fails the calls that
  * make a commit durable. A test selects faults by creating control files in the directory named by DISK_CONTROL:
  *
- *   hold-data   syncs of data pages block while this file exists; a blocked call creates the file held-data
+ *   hold-data   syncs of the commit log block while this file exists; a blocked call creates the file held-data
  *   hold-meta   synced writes of the meta page block while this file exists; a blocked call creates the file held-meta
  *   fail-meta   every synced write of the meta page fails with EIO
- *   fail-once   the next sync of data pages fails with EIO and deletes this file
- *   fail        every sync of data pages fails with EIO
- *   full-once   the next sync of data pages fails with ENOSPC and deletes this file
+ *   fail-once   the next sync of the commit log fails with EIO and deletes this file
+ *   fail        every sync fails with EIO
+ *   full-once   the next sync of the commit log fails with ENOSPC and deletes this file
  *   full-twice  same as full-once, but checked after it; create both files to make two syncs fail
  */
 #define _GNU_SOURCE
@@ -17,7 +17,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 static int build_control_path(char *path, size_t size, const char *name)
@@ -51,10 +50,23 @@ static void block_while_present(const char *control_file, const char *marker_fil
     }
 }
 
-static int inject_data_sync_fault(void)
+static int is_log_segment(int fd)
 {
+    char link[64];
+    char path[4096] = {0};
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    return readlink(link, path, sizeof path - 1) > 0 && strncmp(basename(path), "log-", 4) == 0;
+}
+
+static int inject_data_sync_fault(int fd)
+{
+    if (has_control_file("fail"))
+        return EIO;
+    /* A background sync of another file must not take the fault that is meant for a write. */
+    if (!is_log_segment(fd))
+        return 0;
     block_while_present("hold-data", "held-data");
-    if (consume_control_file("fail-once") || has_control_file("fail"))
+    if (consume_control_file("fail-once"))
         return EIO;
     if (consume_control_file("full-once") || consume_control_file("full-twice"))
         return ENOSPC;
@@ -64,7 +76,7 @@ static int inject_data_sync_fault(void)
 int fdatasync(int fd)
 {
     int (*libc_function)(int) = (int (*)(int))dlsym(RTLD_NEXT, "fdatasync");
-    int fault = inject_data_sync_fault();
+    int fault = inject_data_sync_fault(fd);
     if (fault == 0)
         return libc_function(fd);
     errno = fault;
@@ -74,18 +86,11 @@ int fdatasync(int fd)
 int fsync(int fd)
 {
     int (*libc_function)(int) = (int (*)(int))dlsym(RTLD_NEXT, "fsync");
-    int fault = inject_data_sync_fault();
+    int fault = inject_data_sync_fault(fd);
     if (fault == 0)
         return libc_function(fd);
     errno = fault;
     return -1;
-}
-
-int msync(void *start, size_t length, int flags)
-{
-    int (*libc_function)(void *, size_t, int) = (int (*)(void *, size_t, int))dlsym(RTLD_NEXT, "msync");
-    block_while_present("hold-data", "held-data");
-    return libc_function(start, length, flags);
 }
 
 ssize_t pwrite(int fd, const void *bytes, size_t count, off_t offset)
