@@ -101,7 +101,10 @@ class BenchCommandTest {
         cluster.injectFault(FakeCluster.Fault.DISCONNECT);
         cluster.injectFault(FakeCluster.Fault.NO_RESPONSE);
         cluster.injectFault(FakeCluster.Fault.MALFORMED_RESPONSE);
-        JsonNode run = bench("--mix", "C", "--no-load", "--patience-ms", "200").at("/runs/0");
+        // A pause of this JVM must not use up the run, or turn another fault into a timeout.
+        JsonNode run =
+                bench("--mix=C", "--no-load", "--seconds=4", "--patience-ms=4000", "--rate=200")
+                        .at("/runs/0");
         assertThat(run.at("/failures/503 quorum-not-met").intValue()).isEqualTo(2);
         assertThat(run.at("/failures/disconnected").intValue()).isEqualTo(1);
         assertThat(run.at("/failures/no answer").intValue()).isEqualTo(1);
