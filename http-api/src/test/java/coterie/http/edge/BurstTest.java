@@ -100,6 +100,11 @@ class BurstTest {
             // The store's responses to the disconnected clients are still in flight.
             Thread.onSpinWait();
         }
+
+        // After a freeze the burst may run no write at all, so this shows that writes are counted.
+        int countBefore = putCount();
+        assertThat(api.request("DELETE", "/v1/kv/b/k0").status()).isEqualTo(204);
+        assertThat(putCount()).isGreaterThan(countBefore);
     }
 
     private String metrics() {
