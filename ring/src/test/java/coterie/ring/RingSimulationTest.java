@@ -1,5 +1,6 @@
 package coterie.ring;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ class RingSimulationTest {
     private static final int REPLICAS = 3;
 
     @Test
+    @Tag("ci")
     void thousandMemberRingStaysBalancedWithFewMovesPerChange() {
         List<Member> members =
                 new ArrayList<>(

@@ -1,5 +1,6 @@
 package coterie.storage;
 
+import coterie.ring.property.Property;
 import static coterie.storage.MapReplica.adding;
 import static coterie.storage.MapReplica.clearing;
 import static coterie.storage.MapReplica.mergeAll;
@@ -43,7 +44,7 @@ class LargeMapTest {
     @Test
     void patchesAndMergesAgreeWithTheDefinitionOfAMergeInAnyOrder() {
         int appliedPatches = 0;
-        for (int seed = 0; seed < 20; seed++) {
+        for (int seed = 0; seed < Property.share(20); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             MapReplica[] replicas = {new MapReplica(1), new MapReplica(2), new MapReplica(3)};
             List<Change.Store> sent = new ArrayList<>();
@@ -55,7 +56,7 @@ class LargeMapTest {
                 }
             }
         }
-        assertThat(appliedPatches).isGreaterThan(1_000);
+        assertThat(appliedPatches).isGreaterThan(Property.share(1_000));
     }
 
     private static Change.Store updateRandomly(MapReplica replica, SplittableRandom random) {

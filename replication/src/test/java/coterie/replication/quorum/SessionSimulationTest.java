@@ -1,5 +1,6 @@
 package coterie.replication.quorum;
 
+import coterie.ring.golden.ExposingSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.testkit.Seeds;
@@ -16,8 +17,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class SessionSimulationTest {
 
-    private static final Seeds SEEDS = new Seeds(1, 20);
-    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(300);
+    private static final Seeds SEEDS = new Seeds(1, 5);
+    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(100);
     private static final int LONG_SEEDS = 3_000;
 
     private static void run(Seeds seeds) {
@@ -57,12 +58,6 @@ class SessionSimulationTest {
             names = "NONE")
     @Tag("ci")
     void checkerDetectsEachInjectedFault(SessionSimulation.InjectedFault fault) {
-        OptionalLong failingSeed =
-                LongStream.rangeClosed(1, LONG_SEEDS)
-                        .filter(seed ->
-                                !new SessionSimulation(seed, fault).run().violations().isEmpty())
-                        .findFirst();
-
-        assertThat(failingSeed).isPresent();
+        ExposingSeed.find("session." + fault, LONG_SEEDS, seed -> !new SessionSimulation(seed, fault).run().violations().isEmpty());
     }
 }

@@ -1,5 +1,7 @@
 package coterie.replication.strong;
 
+import coterie.ring.golden.ExposingSeed;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -35,6 +37,8 @@ class DiskDamageSimulationTest {
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     @Tag("ci")
     void plantedFaultIsFound(DiskDamageSimulation.Fault fault) {
-        assertThatThrownBy(() -> run(new Seeds(1, 300), fault)).hasMessageContaining("[wrong ");
+        long exposing = ExposingSeed.find("disk." + fault, 300, seed -> catchThrowable(() -> run(new Seeds(seed, seed), fault)) != null);
+
+assertThatThrownBy(() -> run(new Seeds(exposing, exposing), fault)).hasMessageContaining("[wrong ");
     }
 }

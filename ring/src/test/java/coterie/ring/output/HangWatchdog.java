@@ -53,7 +53,7 @@ public final class HangWatchdog implements BeforeAllCallback, BeforeEachCallback
         // The hanging test may have redirected the standard streams.
         PrintStream err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8);
         try {
-            err.println(LogsOnFailure.takeLogs());
+            err.println(LogsOnFailure.recentLogs());
             Thread.getAllStackTraces()
                     .forEach((thread, frames) -> {
                         err.println(thread.getName() + " " + thread.getState());

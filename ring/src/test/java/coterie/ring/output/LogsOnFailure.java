@@ -1,5 +1,6 @@
 package coterie.ring.output;
 
+import java.util.concurrent.atomic.AtomicLong;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.PrintStream;
@@ -11,11 +12,12 @@ import org.opentest4j.TestAbortedException;
 
 /**
  * Buffers standard error, where all logs go, and prints it only when a test fails. JUnit finds this
- * extension through the service loader; {@code -Dtests.quiet=false} turns it off.
+ * extension through the service loader; {@code -Dtests.quiet=false} turns it off. The logs include those of classes that ran at the same time.
  */
 public final class LogsOnFailure implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
 
-    private static final int LIMIT_BYTES = 256 * 1024;
+    private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(LogsOnFailure.class);
+private static final int LIMIT_BYTES = 256 * 1024;
     private static final RecentOutput RECENT = new RecentOutput(LIMIT_BYTES);
 
     /** One stream for the life of the JVM, because loggers keep the stream that they first saw. */
@@ -24,6 +26,7 @@ public final class LogsOnFailure implements BeforeAllCallback, AfterEachCallback
     @Override
     public void beforeAll(ExtensionContext context) {
         System.setErr(LOGS);
+context.getStore(NAMESPACE).put(AtomicLong.class, new AtomicLong(RECENT.position()));
     }
 
     @Override
@@ -36,12 +39,12 @@ public final class LogsOnFailure implements BeforeAllCallback, AfterEachCallback
         printIfFailed(context);
     }
 
-    static String takeLogs() {
-        return RECENT.take();
+    static String recentLogs() { return RECENT.since(0);
     }
 
     private static void printIfFailed(ExtensionContext context) {
-        String logs = takeLogs();
+        AtomicLong position = context.getStore(NAMESPACE).getOrDefault(AtomicLong.class, AtomicLong.class, new AtomicLong());
+String logs = RECENT.since(position.getAndSet(RECENT.position()));
         boolean hasFailed =
                 context.getExecutionException()
                         .filter(thrown -> !(thrown instanceof TestAbortedException))

@@ -33,16 +33,17 @@ final class RecentOutput extends OutputStream {
         }
     }
 
-    /** Returns the text and empties the buffer. */
-    String take() {
+    /** The number of bytes that have ever been written. */
+long position() { lock.lock(); try { return written; } finally { lock.unlock(); } }
+
+/** Returns the text that was written after the position. */
+String since(long position) {
         lock.lock();
         try {
-            long dropped = Math.max(0, written - buffer.length);
-            byte[] kept = new byte[(int) (written - dropped)];
-            for (int i = 0; i < kept.length; i++) {
-                kept[i] = buffer[(int) ((dropped + i) % buffer.length)];
-            }
-            written = 0;
+            long start = Math.max(position, written - buffer.length);
+byte[] kept = new byte[(int) (written - start)];
+for (int i = 0; i < kept.length; i++) { kept[i] = buffer[(int) ((start + i) % buffer.length)]; }
+long dropped = start - position;
             String text = new String(kept, UTF_8);
             return dropped == 0 ? text : "[" + dropped + " earlier bytes omitted]\n" + text;
         } finally {

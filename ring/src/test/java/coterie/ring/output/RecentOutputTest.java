@@ -13,10 +13,10 @@ class RecentOutputTest {
         RecentOutput output = new RecentOutput(4);
 
         output.write("abcd".getBytes(UTF_8));
-        assertThat(output.take()).isEqualTo("abcd");
-        assertThat(output.take()).isEmpty();
+        assertThat(output.since(0)).isEqualTo("abcd");
+        assertThat(output.since(output.position())).isEmpty();
 
         output.write("abcdef".getBytes(UTF_8));
-        assertThat(output.take()).isEqualTo("[2 earlier bytes omitted]\ncdef");
+        assertThat(output.since(4)).isEqualTo("[2 earlier bytes omitted]\ncdef");
     }
 }

@@ -31,7 +31,7 @@ public final class Fuzz {
      */
     public static void bytes(
             Gen<byte[]> validInputs, Parser<byte[]> parser, Class<?>... allowedExceptions) {
-        Property.forAll(20, validInputs, parser::parse);
+        Property.forAll(100, validInputs, parser::parse);
         Gen<String> mutatedInputs =
                 random -> HexFormat.of().formatHex(mutate(validInputs.generate(random), random));
         Property.forAll(

@@ -12,7 +12,12 @@ public final class Property {
     /** The system property that selects a single example by its hexadecimal seed. */
     public static final String SEED = "property.seed";
 
-    private static final long FIRST_SEED = 0xC0_7E_21EL;
+    private static final long FIRST_SEED = Long.getLong("seeds.first", 0xC0_7E_21EL);
+
+/** The share of each property's examples that is checked. The long tier checks all. */
+private static final int PERCENT = Integer.getInteger("property.percent", 20);
+
+
 
     private Property() {}
 
@@ -29,7 +34,7 @@ public final class Property {
     }
 
     /**
-     * Checks the assertion on the given number of examples, which are the same on every run. If
+     * Checks the assertion on this tier's share of the examples, which are the same on every run. If
      * {@value #SEED} is set, checks only that example.
      *
      * @throws AssertionError if an example fails; the message includes the example and how to rerun
@@ -42,12 +47,15 @@ public final class Property {
             return;
         }
         SplittableRandom seeds = new SplittableRandom(FIRST_SEED);
-        for (int i = 0; i < examples; i++) {
+        for (int i = 0; i < share(examples); i++) {
             check(seeds.nextLong(), gen, assertion);
         }
     }
 
-    // Also catches {@link AssertionError}, which is what AssertJ throws.
+    /** Scales the size of a random search, or what it must cover, to the current tier. */
+public static int share(int fullSize) { return Math.toIntExact(Math.ceilDiv((long) fullSize * PERCENT, 100)); }
+
+// Also catches {@link AssertionError}, which is what AssertJ throws.
     @SuppressWarnings("CatchingUnchecked")
     private static <T> void check(long seed, Gen<T> gen, PropertyCheck<? super T> assertion) {
         T example = gen.generate(new SplittableRandom(seed));

@@ -1,5 +1,6 @@
 package coterie.ring.property;
 
+import org.junit.jupiter.api.parallel.Isolated;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -8,11 +9,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+@Isolated("sets a system property")
 class PropertyTest {
 
     @Test
     void drawsTheSameExamplesOnEveryRun() {
-        assertThat(examples()).hasSize(50).isEqualTo(examples());
+        assertThat(examples()).hasSizeGreaterThanOrEqualTo(50).isEqualTo(examples());
         assertThat(examples().stream().distinct().count()).isGreaterThan(20);
     }
 
@@ -58,7 +60,7 @@ class PropertyTest {
 
     private static List<List<Integer>> examples() {
         List<List<Integer>> examples = new ArrayList<>();
-        Property.forAll(50, Gen.lists(Gen.ints(0, 9), 0, 5), examples::add);
+        Property.forAll(250, Gen.lists(Gen.ints(0, 9), 0, 5), examples::add);
         return examples;
     }
 }

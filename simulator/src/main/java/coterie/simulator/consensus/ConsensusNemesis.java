@@ -1,5 +1,6 @@
 package coterie.simulator.consensus;
 
+import java.util.stream.Stream;
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
 import coterie.consensus.LogSlot;
@@ -119,17 +120,17 @@ final class ConsensusNemesis {
     }
 
     /**
-     * Wipes only one disk at a time, because a majority must remember its votes. Never wipes in a
+     * Wipes only one disk at a time, because a majority must remember its votes. An earlier wipe is over once another host knows of the readmission. Never wipes in a
      * cluster with a single initial member, which would bootstrap a second log.
      */
     private void wipe(ConsensusHost host) {
         boolean cooldownElapsed = cluster.time.nanos() - lastWipeNanos > 2 * TIMEOUT_NANOS;
         boolean onlyInitialMember = scenario.initialMembers() == 1;
-        if (wipesLeft > 0
+        Voters voters = voters(cluster.hosts().stream());
+if (wipesLeft > 0
                 && !onlyInitialMember
                 && cooldownElapsed
-                && areVoterDisksIntact()
-                && voters().size() >= 3) {
+                && areDisksIntact(voters) && areDisksIntact(voters(cluster.hosts().stream().filter(other -> !other.equals(host)))) && voters.size() >= 3) {
             wipesLeft--;
             lastWipeNanos = cluster.time.nanos();
             host.crash();
@@ -142,8 +143,7 @@ final class ConsensusNemesis {
      * Whether every voter still has the disk that was admitted or, during bootstrap, no disk has
      * been wiped.
      */
-    private boolean areVoterDisksIntact() {
-        Voters voters = voters();
+    private boolean areDisksIntact(Voters voters) {
         return voters.isBootstrapping()
                 ? lastWipeNanos < 0
                 : voters.nodes().stream()
@@ -154,8 +154,7 @@ final class ConsensusNemesis {
     }
 
     /** The voters according to the running node with the longest log. */
-    private Voters voters() {
-        return cluster.hosts().stream()
+    private static Voters voters(Stream<ConsensusHost> hosts) { return hosts
                 .filter(ConsensusHost::isUp)
                 .map(ConsensusHost::node)
                 .filter(node -> node != null && !node.isJoining())

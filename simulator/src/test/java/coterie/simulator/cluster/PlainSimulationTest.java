@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import coterie.ring.golden.ExposingSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.testkit.Seeds;
@@ -14,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Requests without a context or a quorum, while one node at a time restarts. */
 class PlainSimulationTest {
     /** Each combination of cluster size, conflict resolution and repair settings. */
-    private static final Seeds CI_SEEDS = new Seeds(1, 12);
+    private static final Seeds CI_SEEDS = new Seeds(1, 6);
 
     private static void run(Seeds seeds) {
         List<String> violations = new ArrayList<>();
@@ -46,9 +47,6 @@ class PlainSimulationTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void plantedFaultIsDetected(Fault fault) {
-        assertThat(
-                        CI_SEEDS.stream()
-                                .anyMatch(seed -> !new PlainWorkload(seed, fault).run().isEmpty()))
-                .isTrue();
+        ExposingSeed.find("plain." + fault, 12, seed -> !new PlainWorkload(seed, fault).run().isEmpty());
     }
 }

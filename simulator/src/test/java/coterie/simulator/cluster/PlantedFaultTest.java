@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import coterie.ring.golden.ExposingSeed;
 import static coterie.simulator.cluster.Scenario.MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -137,19 +138,10 @@ class PlantedFaultTest {
     @MethodSource("faultCases")
     @Tag("ci")
     void plantedFaultViolatesItsRule(FaultCase faultCase) {
-        for (long seed = 1; seed <= MAX_SEEDS; seed++) {
-            Simulation.Result faulty = Simulation.run(faultCase.scenario(seed, faultCase.fault()));
+        long exposing = ExposingSeed.find("cluster." + faultCase.fault() + "." + faultCase.rule(), MAX_SEEDS,
+ seed -> Simulation.run(faultCase.scenario(seed, faultCase.fault())).violated(faultCase.rule()));
 
-            if (faulty.violated(faultCase.rule())) {
-                Simulation.Result control =
-                        Simulation.run(faultCase.scenario(seed, PlantedFault.NONE));
-                assertThat(control.violations())
-                        .as("seed %d without %s", seed, faultCase.fault())
-                        .isEmpty();
-                return;
-            }
-        }
-        assertThat(false).as("%s within %d seeds", faultCase, MAX_SEEDS).isTrue();
+assertThat(Simulation.run(faultCase.scenario(exposing, PlantedFault.NONE)).violations()).as("seed %d without %s", exposing, faultCase.fault()).isEmpty();
     }
 
     @Test

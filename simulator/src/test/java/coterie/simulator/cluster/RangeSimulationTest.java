@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import coterie.ring.golden.ExposingSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.Node;
@@ -125,10 +126,7 @@ class RangeSimulationTest {
     @Test
     @Tag("ci")
     void skippingAKeyWithAnIntentIsDetected() {
-        assertThat(
-                        LongStream.rangeClosed(1, 20)
-                                .anyMatch(seed -> !runQueue(seed, true).violations().isEmpty()))
-                .isTrue();
+        ExposingSeed.find("range.SKIPS_INTENT", 20, seed -> !runQueue(seed, true).violations().isEmpty());
     }
 
     @Test

@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import coterie.ring.golden.ExposingSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.PendingRingChange.Step;
@@ -203,14 +204,9 @@ class RingChangeFaultTest {
     @ParameterizedTest
     @MethodSource("faultCases")
     void plantedFaultViolatesItsRule(FaultCase faultCase) {
-        for (long seed = 1; seed <= SEEDS; seed++) {
-            if (faultCase.run(seed, faultCase.fault()).violated(faultCase.rule())) {
-                assertThat(faultCase.run(seed, PlantedFault.NONE).violations())
-                        .as("seed %d without %s", seed, faultCase.fault())
-                        .isEmpty();
-                return;
-            }
-        }
-        assertThat(false).as("%s within %d seeds", faultCase, SEEDS).isTrue();
+        long exposing = ExposingSeed.find("ring-change." + faultCase.fault() + "." + faultCase.rule(), SEEDS,
+ seed -> faultCase.run(seed, faultCase.fault()).violated(faultCase.rule()));
+
+assertThat(faultCase.run(exposing, PlantedFault.NONE).violations()).as("seed %d without %s", exposing, faultCase.fault()).isEmpty();
     }
 }

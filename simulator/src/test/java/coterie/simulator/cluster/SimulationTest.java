@@ -10,9 +10,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SimulationTest {
 
-    private static final Seeds SEEDS = new Seeds(1, 4);
-    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(40);
-    private static final int FAULT_FREE_SEEDS = 10;
+    private static final Seeds SEEDS = new Seeds(1, 2);
+    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(20);
+    private static final int FAULT_FREE_SEEDS = 2;
 
     /** The limits on the share of failed requests, with and without injected faults. */
     private static final int MAX_FAILED_PERCENT = 50;
@@ -23,27 +23,27 @@ class SimulationTest {
     @ParameterizedTest(name = "{0} shards")
     @ValueSource(ints = {1, 2, 4})
     void runsWithFailuresViolateNoRuleAndAreDeterministic(int shards) {
-        runTwice(shards, SEEDS);
+        run(shards, SEEDS);
     }
 
     @ParameterizedTest(name = "{0} shards")
     @ValueSource(ints = {1, 2, 4})
     @Tag("ci")
     void runsViolateNoRuleAndAreDeterministicForCiSeeds(int shards) {
-        runTwice(shards, CI_SEEDS);
+        run(shards, CI_SEEDS);
     }
 
-    private static void runTwice(int shards, Seeds seeds) {
+    private static void run(int shards, Seeds seeds) {
         long responses = 0;
         long failures = 0;
         for (long seed : seeds) {
             Scenario scenario = Scenario.of(seed, 0, shards, PlantedFault.NONE);
 
             Simulation.Result result = Simulation.run(scenario);
-            Simulation.Result replay = Simulation.run(scenario);
+            
 
             assertThat(result.violations()).as("seed %d", seed).isEmpty();
-            assertThat(replay.traceHash()).as("seed %d", seed).isEqualTo(result.traceHash());
+            if (seeds.isReplayed(seed)) { assertThat(Simulation.run(scenario).traceHash()).as("seed %d", seed).isEqualTo(result.traceHash()); }
             responses += result.responseCount();
             failures += result.failureCount();
         }

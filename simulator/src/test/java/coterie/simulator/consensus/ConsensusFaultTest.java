@@ -1,5 +1,6 @@
 package coterie.simulator.consensus;
 
+import coterie.ring.golden.ExposingSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -30,8 +31,9 @@ class ConsensusFaultTest {
     /** A planted fault, and the rule that it must violate. */
     record FaultCase(LogProtocol protocol, ConsensusFault fault, ConsensusRule rule) {
         FaultCase(ConsensusFault fault, ConsensusRule rule) {
-            this(LogProtocol.PAXOS, fault, rule);
-        }
+            this(LogProtocol.PAXOS, fault, rule); }
+
+ConsensusSimulation.Result run(long seed, ConsensusFault plantedFault) { return ConsensusSimulation.run(ConsensusScenario.of(protocol, seed, plantedFault)); }
     }
 
     static Stream<FaultCase> faultCases() {
@@ -99,20 +101,10 @@ class ConsensusFaultTest {
     @MethodSource("faultCases")
     @Tag("ci")
     void plantedFaultViolatesItsRule(FaultCase faultCase) {
-        for (long seed = 1; seed <= SEEDS; seed++) {
-            if (ConsensusSimulation.run(
-                            ConsensusScenario.of(faultCase.protocol(), seed, faultCase.fault()))
-                    .violatedRules()
-                    .contains(faultCase.rule())) {
-                ConsensusSimulation.Result control =
-                        ConsensusSimulation.run(
-                                ConsensusScenario.of(
-                                        faultCase.protocol(), seed, ConsensusFault.NONE));
-                assertThat(control.violations()).as("seed %d without the fault", seed).isEmpty();
-                return;
-            }
-        }
-        assertThat(false).as("%s within %d seeds", faultCase, SEEDS).isTrue();
+        long exposing = ExposingSeed.find("consensus." + faultCase.fault(), SEEDS,
+ seed -> faultCase.run(seed, faultCase.fault()).violatedRules().contains(faultCase.rule()));
+
+assertThat(faultCase.run(exposing, ConsensusFault.NONE).violations()).as("seed %d without the fault", exposing).isEmpty();
     }
 
     @Test

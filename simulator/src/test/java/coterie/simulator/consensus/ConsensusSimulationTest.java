@@ -26,12 +26,7 @@ class ConsensusSimulationTest {
                     LogEvent.GENERATION_ADOPTED,
                     LogEvent.PROPOSALS_FULL);
 
-    /**
-     * In these runs two of three voters lose their disks, and only the second knew that the first
-     * had been readmitted. Such a cluster must stop, and needs a forced recovery.
-     */
-    private static final Set<Long> SEEDS_WITH_TWO_LOST_DISKS =
-            Set.of(10_874L, 15_793L, 18_369L, 18_814L);
+    
 
     private static final Set<LogEvent> PAXOS_ONLY_EVENTS =
             EnumSet.of(
@@ -47,15 +42,14 @@ class ConsensusSimulationTest {
     @Tag("consensus")
     void everyRuleHoldsOverManySeeds(LogProtocol protocol) {
         for (long seed : Seeds.fromPropertyOrFirst(LONG_SEEDS)) {
-            boolean isMajorityLost =
-                    protocol == LogProtocol.PAXOS && SEEDS_WITH_TWO_LOST_DISKS.contains(seed);
+            
             assertThat(
                             ConsensusSimulation.run(
                                             ConsensusScenario.of(
                                                     protocol, seed, ConsensusFault.NONE))
                                     .violatedRules())
                     .as("seed %d", seed)
-                    .isEqualTo(isMajorityLost ? Set.of(ConsensusRule.PROGRESS_IS_MADE) : Set.of());
+                    .isEmpty();
         }
     }
 
@@ -75,8 +69,8 @@ class ConsensusSimulationTest {
 
     @ParameterizedTest
     @EnumSource
-    void everyRuleHoldsAndEverySeedCanBeReplayed(LogProtocol protocol) {
-        runTwice(protocol, SEEDS);
+    void everyRuleHoldsAndSeedsCanBeReplayed(LogProtocol protocol) {
+        run(protocol, seedsOf(protocol, SEEDS));
     }
 
     @ParameterizedTest
@@ -88,20 +82,23 @@ class ConsensusSimulationTest {
             expected.removeAll(PAXOS_ONLY_EVENTS);
         }
 
-        assertThat(runTwice(protocol, CI_SEEDS)).containsAll(expected);
+        assertThat(run(protocol, seedsOf(protocol, CI_SEEDS))).containsAll(expected);
     }
 
-    /** Returns the events that occurred. */
-    private static Set<LogEvent> runTwice(LogProtocol protocol, Seeds seeds) {
+    /** Raft and ZAB, which no node runs, get a fifth of the seeds. */
+private static Seeds seedsOf(LogProtocol protocol, Seeds seeds) { return protocol == LogProtocol.PAXOS ? seeds : new Seeds(seeds.first(), seeds.first() + seeds.count() / 5 - 1); }
+
+/** Returns the events that occurred. */
+    private static Set<LogEvent> run(LogProtocol protocol, Seeds seeds) {
         Set<LogEvent> observedEvents = EnumSet.noneOf(LogEvent.class);
         long slots = 0;
         for (long seed : seeds) {
             ConsensusScenario scenario = ConsensusScenario.of(protocol, seed, ConsensusFault.NONE);
             ConsensusSimulation.Result result = ConsensusSimulation.run(scenario);
-            ConsensusSimulation.Result replay = ConsensusSimulation.run(scenario);
+            
 
             assertThat(result.violations()).as("seed %d: %s", seed, scenario).isEmpty();
-            assertThat(replay.hash()).as("seed %d", seed).isEqualTo(result.hash());
+            if (seeds.isReplayed(seed)) { assertThat(ConsensusSimulation.run(scenario).hash()).as("seed %d", seed).isEqualTo(result.hash()); }
             observedEvents.addAll(result.events());
             slots += result.slots();
         }

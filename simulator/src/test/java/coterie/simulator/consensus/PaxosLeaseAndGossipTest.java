@@ -1,5 +1,7 @@
 package coterie.simulator.consensus;
 
+import coterie.replication.testkit.Seeds;
+import coterie.ring.property.Property;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -11,13 +13,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests basic Paxos, leases and gossip, with as many seeds as the long consensus simulations use.
+ * Tests basic Paxos, leases and gossip.
  */
 class PaxosLeaseAndGossipTest {
-    private static final int SEEDS = 20_000;
+    private static final int SEEDS = Property.share(20_000);
 
     private static LongStream seeds() {
-        return LongStream.rangeClosed(1, SEEDS);
+        return Seeds.fromPropertyOrFirst(SEEDS).stream();
     }
 
     private static int valuesLearned(long seed, ConsensusFault fault) {

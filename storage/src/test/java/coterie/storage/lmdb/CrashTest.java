@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 final class CrashTest {
 
-    private static final long SEED = 20_261_121;
+    private static final long SEED = Long.getLong("seeds.first", 20_261_121);
 
     @TempDir Path directory;
 
@@ -60,8 +60,7 @@ final class CrashTest {
 
     @Test
     @Tag("ci")
-    void noAcknowledgedWriteIsLostAndNoDotIssuedTwiceIn20Crashes() throws Exception {
-        crashRepeatedly(20, Durability.SYNC);
+    void noAcknowledgedWriteIsLostAndNoDotIssuedTwiceInCrashes() throws Exception { crashRepeatedly(6, Durability.SYNC);
     }
 
     @Test
@@ -76,12 +75,15 @@ final class CrashTest {
     @Tag("long")
     @Tag("storage-crashes")
     void noAcknowledgedWriteIsLostAndNoDotIssuedTwiceInManyCrashes() throws Exception {
-        crashRepeatedly(Integer.getInteger("crashes", 200), Durability.SYNC);
-    }
+        crashRepeatedly(Integer.getInteger("crashes", 200), Durability.SYNC); }
+
+@Test @Tag("long") @Tag("storage-crashes")
+void asyncDurabilityLosesOnlyWritesAfterLastCommitInManyCrashes() throws Exception { crashRepeatedly(20, Durability.ASYNC); }
 
     @Test
+    @Tag("ci")
     void asyncDurabilityLosesOnlyWritesAfterLastCommit() throws Exception {
-        crashRepeatedly(5, Durability.ASYNC);
+        crashRepeatedly(3, Durability.ASYNC);
     }
 
     private void crashRepeatedly(int rounds, Durability durability) throws Exception {

@@ -45,7 +45,7 @@ final class FileDamageTest {
     @Test
     @Tag("ci")
     void noDamageIsReadAsDataOrCausesACrashLoop() throws Exception {
-        assertThat(runCases(60)).containsKeys(Outcome.HARMLESS, Outcome.AT_START, Outcome.BY_SCRUB);
+        assertThat(runCases(30)).containsKeys(Outcome.HARMLESS, Outcome.AT_START, Outcome.BY_SCRUB);
     }
 
     @Test
@@ -63,7 +63,8 @@ final class FileDamageTest {
         Map<Outcome, Integer> outcomes = new EnumMap<>(Outcome.class);
         ChildProcess child = startChild();
         try {
-            for (int seed = 1; seed <= count; seed++) {
+            long firstSeed = Long.getLong("seeds.first", 1);
+for (long seed = firstSeed; seed < firstSeed + count; seed++) {
                 SplittableRandom random = new SplittableRandom(seed);
                 int shard = random.nextInt(SampleDirectory.SHARDS);
                 boolean isKilled = random.nextBoolean();

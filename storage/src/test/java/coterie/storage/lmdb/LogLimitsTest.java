@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import org.junit.jupiter.api.parallel.Isolated;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.storage.RecordLookup;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the limits on unflushed data in the commit log and in memory. */
+@Isolated("finds threads by their names")
 final class LogLimitsTest {
 
     private static final long MEMTABLE_BYTES = 1 << 20;

@@ -29,8 +29,8 @@ class LockPropertyTest {
                     acquisitions[0] += simulation.acquisitions();
                     takeovers[0] += simulation.takeovers();
                 });
-        assertThat(acquisitions[0]).isGreaterThan(4_000);
-        assertThat(takeovers[0]).isGreaterThan(1_000);
+        assertThat(acquisitions[0]).isGreaterThan(Property.share(4_000));
+        assertThat(takeovers[0]).isGreaterThan(Property.share(1_000));
     }
 
     @ParameterizedTest

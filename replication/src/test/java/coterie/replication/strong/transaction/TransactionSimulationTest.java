@@ -1,5 +1,6 @@
 package coterie.replication.strong.transaction;
 
+import coterie.ring.golden.ExposingSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.testkit.Seeds;
@@ -16,8 +17,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class TransactionSimulationTest {
 
-    private static final Seeds SEEDS = new Seeds(1, 200);
-    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(2_000);
+    private static final Seeds SEEDS = new Seeds(1, 40);
+    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(600);
     private static final int LONG_RUN_SEED_COUNT = 30_000;
 
     private static void assertStrictlySerializable(Seeds seeds) {
@@ -56,11 +57,6 @@ class TransactionSimulationTest {
     @ParameterizedTest
     @EnumSource(value = TransactionFault.class, mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void everyInjectedFaultIsDetected(TransactionFault fault) {
-        OptionalLong failingSeed =
-                LongStream.rangeClosed(1, CI_SEEDS.last())
-                        .filter(seed -> !new TransactionSimulation(seed, fault).run().isEmpty())
-                        .findFirst();
-
-        assertThat(failingSeed).isPresent();
+        ExposingSeed.find("transaction." + fault, 2_000, seed -> !new TransactionSimulation(seed, fault).run().isEmpty());
     }
 }

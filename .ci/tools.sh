@@ -1,0 +1,76 @@
+# Sourced by .ci/run: installs the tools that the tests need and this Debian machine lacks.
+
+update() {
+    if [[ -z "${apt_updated:-}" ]]; then
+        apt-get -q update
+        apt_updated=yes
+    fi
+}
+
+install() {
+    update
+    DEBIAN_FRONTEND=noninteractive apt-get -q -y install --no-install-recommends "$@"
+}
+
+command -v mvn >/dev/null || install maven
+# A test runs the manual's commands.
+command -v curl >/dev/null || install curl
+# A test of the LMDB engine compiles a small library that intercepts its sync calls.
+command -v gcc >/dev/null || install gcc libc6-dev
+# The console is tested in a real browser; its types, format and accessibility are checked by tools from npm.
+command -v chromium >/dev/null && command -v chromedriver >/dev/null || install chromium chromium-driver fonts-dejavu-core
+command -v npm >/dev/null || install npm
+# A test restores a data directory with it.
+command -v rsync >/dev/null || install rsync
+# A test runs the manual's Python example.
+command -v python3 >/dev/null || install python3
+# The DynamoDB API is tested with Debian's boto3 and AWS CLI.
+/usr/bin/python3 -c 'import boto3' 2>/dev/null && [[ -x /usr/bin/aws ]] || install python3-boto3 awscli
+# The Python client is built, checked and tested with Debian's packages.
+/usr/bin/python3 -I -c 'import setuptools, black, build, flake8, httpx, mypy, pip, wheel' 2>/dev/null ||
+    install black flake8 mypy python3-{build,httpx,pip,setuptools,wheel}
+# The alert rules are checked by promtool. Its package would also start a server, so it is only unpacked.
+if ! command -v promtool >/dev/null; then
+    update
+    tools=$(mktemp -d)
+    (cd "$tools" && apt-get -q download prometheus && dpkg-deb -x prometheus_*.deb .)
+    PATH=$PATH:$tools/usr/bin
+fi
+# Tests start nginx and HAProxy on loopback. Installing their packages would start services, so they are only unpacked,
+# with the dependencies that this machine lacks.
+if ! command -v nginx >/dev/null || ! command -v haproxy >/dev/null; then
+    update
+    proxies=$(mktemp -d)
+    (
+        cd "$proxies"
+        apt-get -s install --reinstall --no-install-recommends nginx-light nginx haproxy |
+            awk '$1 == "Inst" { print $2 }' | xargs apt-get -q download
+        for package in *.deb; do dpkg-deb -x "$package" root; done
+        mkdir bin
+        libraries=$(find "$proxies/root" -type d -name '*-linux-gnu*' -printf '%p:')
+        for program in nginx haproxy; do
+            printf '#!/bin/sh\nLD_LIBRARY_PATH=%s exec %s "$@"\n' "${libraries%:}" \
+                "$proxies/root/usr/sbin/$program" >"bin/$program"
+            chmod +x "bin/$program"
+        done
+    )
+    PATH=$PATH:$proxies/bin
+fi
+# Debian packages neither SeaweedFS, with which backups in S3 are tested, nor the linter of the workflows.
+if ! command -v weed >/dev/null || ! command -v actionlint >/dev/null; then
+    command -v micromamba >/dev/null || {
+        echo 'Install SeaweedFS (weed) and actionlint, or micromamba, with which this script installs them.' >&2
+        exit 1
+    }
+    conda_forge=$(mktemp -d)/env
+    micromamba create -q -y -p "$conda_forge" -c conda-forge seaweedfs actionlint
+    PATH=$PATH:$conda_forge/bin
+fi
+# If Debian has no such package, the launcher says how to install a JDK.
+./coterie --java-home >/dev/null 2>&1 || install openjdk-25-jdk-headless || true
+jdk=$(./coterie --java-home)
+# Maven searches fewer directories than the launcher.
+export JAVA25_HOME=$jdk
+
+(cd .ci/console && npm ci --no-audit --no-fund)
+(cd .ci/dynalite && npm ci --no-audit --no-fund --ignore-scripts)

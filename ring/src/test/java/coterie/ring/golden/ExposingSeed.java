@@ -1,0 +1,50 @@
+package coterie.ring.golden;
+
+import java.io.IOException;
+import java.io.Reader;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Properties;
+import java.util.function.LongPredicate;
+
+/**
+ * Finds a seed with which a simulation detects a planted fault. Each module stores the seeds that
+ * were found, so the search is repeated only after the simulation has changed.
+ */
+public final class ExposingSeed {
+
+    private static final Path FILE = Path.of("src/test/exposing-seeds.properties");
+
+    private ExposingSeed() {}
+
+    /**
+     * Tries the stored seed, and then all from 1 to {@code lastSeed}.
+     *
+     * @param fault the key of the stored seed
+     * @throws AssertionError if no seed exposes the fault
+     */
+    public static long find(String fault, long lastSeed, LongPredicate isExposed) {
+        long stored = storedSeed(fault);
+        if (stored <= lastSeed && isExposed.test(stored)) {
+            return stored;
+        }
+        for (long seed = 1; seed <= lastSeed; seed++) {
+            if (seed != stored && isExposed.test(seed)) {
+                System.out.println("To skip this search, store in " + FILE + ": " + fault + "=" + seed);
+                return seed;
+            }
+        }
+        throw new AssertionError("none of " + lastSeed + " seeds exposes " + fault);
+    }
+
+    private static long storedSeed(String fault) {
+        Properties seeds = new Properties();
+        try (Reader reader = Files.newBufferedReader(FILE)) {
+            seeds.load(reader);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return Long.parseLong(seeds.getProperty(fault, "1"));
+    }
+}
