@@ -48,7 +48,8 @@ public final class ApiClient {
     public static final Duration LONGEST_TIMEOUT = Duration.ofSeconds(70);
 
     /** For a request without {@link #TIMEOUT_HEADER}, which times out at the node after 5 s. */
-    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration DEFAULT_TIMEOUT =
+            Duration.ofMillis(2L * Integer.getInteger("coterie.internal.timeout-ms", 5_000));
 
     /** Added to {@link #TIMEOUT_HEADER}, so that a healthy node can report its own timeout. */
     private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(2);

@@ -12,7 +12,10 @@ public final class HeaderValues {
 
     public static final CharSequence TIMEOUT_MS = HttpHeaders.createOptimized("Coterie-Timeout-Ms");
 
-    static final int DEFAULT_TIMEOUT_MS = 5_000;
+    /** The property is for tests of whole nodes, which must also pass on an overloaded machine. */
+    static final int DEFAULT_TIMEOUT_MS =
+            Integer.getInteger("coterie.internal.timeout-ms", 5_000);
+
     public static final int MAX_TIMEOUT_MS = 60_000;
 
     /** The value at which parsing saturates. It is above every allowed range. */
