@@ -29,7 +29,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -42,7 +41,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  * input for {@code ./coterie dev}. A {@code text} block directly below has the output, in which
  * {@code …} is a wildcard. Only the last shell command of a block may print something.
  */
-@Timeout(300)
 @Tag("ci")
 class DocumentationExamplesTest {
 

@@ -8,6 +8,7 @@ import coterie.cli.testkit.PartitionableCluster;
 import coterie.client.Coterie;
 import coterie.client.CoterieException;
 import coterie.config.SettingSources;
+import coterie.ring.await.Await;
 import coterie.verify.VerificationResults.Guarantee;
 import java.nio.file.Path;
 import java.util.List;
@@ -35,7 +36,7 @@ class PlainClientTest {
                                         "--hints.enabled=false",
                                         "--anti-entropy.enabled=false")
                                 .startAll();
-                Coterie client = Coterie.builder(cluster.url(0)).attempts(1).build()) {
+                Coterie client = Coterie.builder(cluster.url(0)).timeout(Await.LIMIT).attempts(1).build()) {
             List<Coterie> nodes =
                     IntStream.range(0, 3)
                             .mapToObj(node -> client.at(cluster.url(node).replace("http://", "")))

@@ -18,7 +18,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -26,8 +25,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests change feeds, watches and lock waits against a server socket on which the test plays the
  * node.
  */
-@Timeout(60)
 class LongPollTest {
+    /** The limit of the other modules' waits. JUnit's timeout cannot interrupt a socket. */
+    private static final int LIMIT_MILLIS = 1_000 * Integer.getInteger("tests.await.seconds", 180);
+
     private static final String PAGE =
             "{\"events\":[{\"key\":\"stray\",\"json\":\"seven\"},{\"key\":\"ann\",\"json\":7}],"
                     + "\"cursor\":\"next\",\"caughtUp\":true}";
@@ -38,20 +39,20 @@ class LongPollTest {
     @AutoClose
     private final Coterie client =
             Coterie.builder("http://127.0.0.1:" + mockNode.getLocalPort())
-                    .timeout(Duration.ofMinutes(5))
+                    .timeout(Duration.ofDays(1))
                     .maxConnections(1)
                     .build();
 
     private final Bucket<Integer> bucket = client.bucket("b", Codec.json(Integer.class), Math::max);
 
     LongPollTest() throws IOException {
-        mockNode.setSoTimeout(20_000);
+        mockNode.setSoTimeout(LIMIT_MILLIS);
     }
 
     /** Accepts a connection, and reads the headers of its request. */
     private Socket accept(String target) throws IOException {
         Socket socket = mockNode.accept();
-        socket.setSoTimeout(20_000);
+        socket.setSoTimeout(LIMIT_MILLIS);
         BufferedReader in =
                 new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
         assertThat(in.lines().takeWhile(line -> !line.isEmpty()).toList().get(0)).contains(target);

@@ -25,7 +25,6 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Sends the same random requests to Coterie and to dynalite, and compares the responses, including
@@ -42,7 +41,6 @@ class DifferentialTest {
     private final FakeDynamoCluster cluster = new FakeDynamoCluster();
 
     @Test
-    @Timeout(600)
     void responsesAreEqual() throws IOException {
         assumeTrue(Files.exists(DYNALITE.resolve("node_modules")), "run npm ci in " + DYNALITE);
         Process dynalite =

@@ -21,6 +21,7 @@ import coterie.ring.ClusterId;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
+import coterie.ring.await.Await;
 import coterie.security.Secrets;
 import coterie.storage.CompactionStatus;
 import coterie.storage.StorageStatistics;
@@ -49,7 +50,6 @@ import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiFunction;
@@ -116,8 +116,8 @@ public final class ApiServer implements AutoCloseable {
                 bytes,
                 100,
                 ListRequest.MAX_LIMIT,
-                Duration.ofSeconds(30),
-                Duration.ofMinutes(2),
+                Duration.ofHours(1),
+                Duration.ofHours(1),
                 TrustedProxies.NONE);
     }
 
@@ -146,16 +146,9 @@ public final class ApiServer implements AutoCloseable {
                         null);
         this.edge = HttpApi.create(vertx, dependencies);
         HttpServer server = edge.createServer(null, this::onConnection);
-        try {
-            this.port =
-                    server.listen(0, "127.0.0.1")
-                            .toCompletionStage()
-                            .toCompletableFuture()
-                            .get(20, TimeUnit.SECONDS)
-                            .actualPort();
-        } catch (Exception e) {
-            throw new IllegalStateException(e);
-        }
+        this.port =
+                Await.result(server.listen(0, "127.0.0.1").toCompletionStage().toCompletableFuture())
+                        .actualPort();
     }
 
     /** Serves {@code POST /} on later connections. */

@@ -45,6 +45,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -163,7 +164,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
         }
         for (long startNanos = System.nanoTime();
                 System.nanoTime() - startNanos < writeDelayNanos; ) {
-            Thread.onSpinWait();
+            LockSupport.parkNanos(writeDelayNanos);
         }
         WriteOutcome outcome = nextWrite != null ? nextWrite : write(request);
         nextWrite = null;

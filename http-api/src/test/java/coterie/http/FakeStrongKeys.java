@@ -14,8 +14,8 @@ import coterie.replication.api.TransactionRequest;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.strong.register.Version;
 import coterie.ring.Key;
+import coterie.ring.await.Await;
 import coterie.storage.version.Content;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -24,14 +24,11 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** In-memory strong keys. Like a shard, they respond from another thread. */
 public final class FakeStrongKeys implements StrongKeys {
-
-    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final TreeMap<Key, StrongOutcome.Found> values = new TreeMap<>();
     private long writes;
@@ -61,7 +58,6 @@ public final class FakeStrongKeys implements StrongKeys {
     @Override
     public synchronized void execute(StrongRequest request, Consumer<StrongOutcome> listener) {
         requests.add(request);
-        notifyAll();
         StrongOutcome.Found current = values.get(request.key());
         StrongOutcome outcome;
         if (nextOutcome != null) {
@@ -82,15 +78,12 @@ public final class FakeStrongKeys implements StrongKeys {
     }
 
     /** Waits until this many requests have arrived, and fails after a timeout. */
-    public synchronized void awaitRequests(int count) throws InterruptedException {
-        long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
-        while (requests.size() < count) {
-            long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
-            if (remainingMillis <= 0) {
-                throw new AssertionError("only " + requests.size() + " requests arrived");
-            }
-            wait(remainingMillis);
-        }
+    public void awaitRequests(int count) {
+        Await.until(count + " requests have arrived", () -> requestCount() >= count);
+    }
+
+    private synchronized int requestCount() {
+        return requests.size();
     }
 
     private StrongOutcome change(

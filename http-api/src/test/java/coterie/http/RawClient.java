@@ -2,6 +2,7 @@ package coterie.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import coterie.ring.await.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,8 +21,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RawClient implements AutoCloseable {
 
-    private static final int TIMEOUT_MILLIS = 20_000;
-
     private final Socket socket;
     private final InputStream in;
 
@@ -32,7 +31,7 @@ public final class RawClient implements AutoCloseable {
     public RawClient(int port, InetAddress from) {
         try {
             this.socket = new Socket(InetAddress.getLoopbackAddress(), port, from, 0);
-            socket.setSoTimeout(TIMEOUT_MILLIS);
+            socket.setSoTimeout(Await.LIMIT_MILLIS);
             socket.setTcpNoDelay(true);
             this.in = socket.getInputStream();
         } catch (IOException e) {

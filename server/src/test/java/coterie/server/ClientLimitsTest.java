@@ -10,8 +10,9 @@ import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import coterie.replication.api.PutRequest;
 import coterie.ring.Key;
+import coterie.ring.await.Await;
+import coterie.ring.ports.TestPorts;
 import coterie.storage.version.Content;
-import java.net.InetAddress;
 import java.util.function.DoublePredicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,15 +37,13 @@ class ClientLimitsTest {
     }
 
     private static void awaitGauge(ApiServer api, String gauge, DoublePredicate condition) {
-        long deadline = System.nanoTime() + 20_000_000_000L;
-        while (!condition.test(api.registry.get("coterie.http." + gauge).gauge().value())) {
-            assertThat(System.nanoTime()).as(gauge).isLessThan(deadline);
-            Thread.onSpinWait();
-        }
+        Await.until(
+                gauge + " has the expected value",
+                () -> condition.test(api.registry.get("coterie.http." + gauge).gauge().value()));
     }
 
     private static RawClient connectFrom(ApiServer api, int host) {
-        return new RawClient(api.port(), InetAddress.ofLiteral("127.0.0." + host));
+        return new RawClient(api.port(), TestPorts.loopback(host));
     }
 
     @Test

@@ -21,11 +21,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a node's metadata log survives restarts. */
-@Timeout(60)
 class MetadataLogFileTest {
 
     private static final NodeId N1 = new NodeId("n1");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.config.Settings;
 import coterie.http.edge.ApiOperation;
 import coterie.manual.ManualPage;
+import coterie.ring.ports.TestPorts;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -52,7 +53,8 @@ class MetricsPageTest {
                         error -> {
                             throw new IllegalStateException(error);
                         });
-        LocalCluster cluster = new LocalCluster(2, 0, directory, Settings.defaults(), host);
+        int port = TestPorts.next(2).getFirst();
+        LocalCluster cluster = new LocalCluster(2, port, directory, Settings.defaults(), host);
         cluster.start();
         try (HttpClient client = HttpClient.newHttpClient()) {
             URI metrics = URI.create(cluster.urls().getFirst() + "/metrics");

@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 class RepairViewTest {
 
@@ -29,7 +28,6 @@ class RepairViewTest {
     }
 
     @Test
-    @Timeout(10)
     void stateIsReportedAlthoughTheWriterNeverResponds() throws Exception {
         ScriptedCluster cluster = new ScriptedCluster(3, 8);
         cluster.node("n1").repair().startRound(_ -> {});

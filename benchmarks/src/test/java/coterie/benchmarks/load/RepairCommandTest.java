@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import coterie.benchmarks.charts.MeasuredValue;
 import coterie.benchmarks.harness.CommandRunner;
-import coterie.benchmarks.harness.Ports;
+import coterie.ring.ports.TestPorts;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -25,7 +25,7 @@ class RepairCommandTest {
         int status =
                 command.run(
                         "--launcher=" + String.join(",", ClassPathLauncher.command()),
-                        "--http-port=" + Ports.findFree(3).getFirst(),
+                        "--http-port=" + TestPorts.next(3).getFirst(),
                         "--keys=200",
                         "--seconds=0.3",
                         "--warmup=0.3",
@@ -55,7 +55,7 @@ class RepairCommandTest {
         int status =
                 command.run(
                         "--launcher=" + String.join(",", ClassPathLauncher.command()),
-                        "--http-port=" + Ports.findFree(3).getFirst(),
+                        "--http-port=" + TestPorts.next(3).getFirst(),
                         "--staying",
                         "--jit-warmup=0",
                         "--work=REFILL",

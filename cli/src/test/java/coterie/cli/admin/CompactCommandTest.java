@@ -7,10 +7,8 @@ import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.SettingSources;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(120)
 class CompactCommandTest {
 
     @TempDir private Path directory;

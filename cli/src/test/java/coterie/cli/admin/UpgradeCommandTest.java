@@ -10,12 +10,10 @@ import coterie.config.SettingSources;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Finalizes an upgrade that every node holds. */
 @Tag("ci")
-@Timeout(120)
 class UpgradeCommandTest {
 
     @Test

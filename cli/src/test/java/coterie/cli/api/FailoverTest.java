@@ -20,14 +20,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Commands against addresses at which no healthy node responds. */
 @Tag("ci")
-@Timeout(40)
 class FailoverTest {
 
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();

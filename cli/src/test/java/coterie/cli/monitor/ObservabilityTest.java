@@ -18,6 +18,7 @@ import coterie.client.Coterie;
 import coterie.client.Request;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
+import coterie.ring.await.Await;
 import coterie.security.Secrets;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -224,7 +225,7 @@ class ObservabilityTest {
                     Request.of("PUT", "/v1/buckets/b")
                             .with("X-Request-Id", "ticket-7")
                             .withBody("a/b", "{}".getBytes(UTF_8));
-            Coterie ann = Coterie.builder(url).token(token).build();
+            Coterie ann = Coterie.builder(url).timeout(Await.LIMIT).token(token).build();
             assertThat(ann.send(request).join().header("X-Request-Id")).isEqualTo("ticket-7");
             String[] join = {
                 "serve",
@@ -265,7 +266,7 @@ class ObservabilityTest {
 
     private static String explainRead(String url, String path) {
         return String.valueOf(
-                Coterie.builder(url)
+                Coterie.builder(url).timeout(Await.LIMIT)
                         .attempts(1)
                         .build()
                         .with("Coterie-Explain", "true")

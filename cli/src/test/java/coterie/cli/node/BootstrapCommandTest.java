@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
+import coterie.ring.await.Await;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -16,12 +17,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sets up a cluster as the production checklist describes. */
 @Tag("ci")
-@Timeout(120)
 class BootstrapCommandTest {
 
     @TempDir private Path directory;
@@ -62,11 +61,14 @@ class BootstrapCommandTest {
             // The only voter commits metadata before the other member has ever started.
             String url = restarted.nextLine().substring("ready ".length());
             Path metadata = directory.resolve("n0/coterie.agreement");
-            do {
-                new ApiClient(url)
-                        .request("PUT", "/v1/buckets/b", Map.of(), "{}".getBytes(ISO_8859_1));
-            } while (!Files.readString(metadata, ISO_8859_1)
-                    .contains(URI.create(url).getAuthority()));
+            ApiClient api = new ApiClient(url);
+            Await.until(
+                    "the metadata has the node's address",
+                    () -> {
+                        api.request("PUT", "/v1/buckets/b", Map.of(), "{}".getBytes(ISO_8859_1));
+                        return Files.readString(metadata, ISO_8859_1)
+                                .contains(URI.create(url).getAuthority());
+                    });
             restarted.kill();
         }
 

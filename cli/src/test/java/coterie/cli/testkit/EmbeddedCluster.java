@@ -8,6 +8,7 @@ import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.ring.ClusterId;
+import coterie.ring.await.Await;
 import coterie.server.HostContext;
 import coterie.server.LocalCluster;
 import coterie.server.StartException;
@@ -80,7 +81,7 @@ public final class EmbeddedCluster implements AutoCloseable {
     }
 
     public Coterie client() {
-        return Coterie.builder(cluster.urls().toArray(String[]::new)).attempts(12).build();
+        return Coterie.builder(cluster.urls().toArray(String[]::new)).timeout(Await.LIMIT).attempts(12).build();
     }
 
     /** Runs a command against a node. */

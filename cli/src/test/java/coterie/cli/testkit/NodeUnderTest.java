@@ -1,11 +1,11 @@
 package coterie.cli.testkit;
 
+import coterie.ring.await.Await;
+import coterie.ring.ports.TestPorts;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,29 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** A child process that runs a {@code coterie} command, usually {@code serve}. */
 public final class NodeUnderTest implements AutoCloseable {
-
-    private static final long TIMEOUT_SECONDS = 60;
-    private static final int PORTS = 5_000;
-
-    /**
-     * Each of the three test JVMs has its own port range, followed by a gap for a dev cluster's
-     * peer ports.
-     */
-    private static final int MIN_PORT =
-            switch (System.getProperty("coterie.fork", "")) {
-                case "fork-2" -> 20_000;
-                case "fork-3" -> 26_000;
-                default -> 14_000;
-            };
-
-    private static final AtomicInteger nextPort =
-            new AtomicInteger((int) (System.nanoTime() / 1_000 % PORTS));
 
     private final Process process;
     private final Path stderrFile;
@@ -66,6 +47,7 @@ public final class NodeUnderTest implements AutoCloseable {
             Map<String, String> variables,
             String... arguments) {
         List<String> command = new ArrayList<>(ArchivedClasses.javaCommand());
+        command.add(LongTimeouts.JAVA_OPTION);
         command.addAll(javaOptions);
         command.add("coterie.cli.Main");
         command.addAll(List.of(arguments));
@@ -83,33 +65,16 @@ public final class NodeUnderTest implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns consecutive free ports, cycling through this JVM's range. The range is below the
-     * ephemeral ports, so that no outgoing connection takes a port before its node binds it.
-     */
+    /** Returns consecutive free ports. */
     public static List<Integer> freePorts(int count) {
-        while (true) {
-            int first = MIN_PORT + Math.floorMod(nextPort.getAndAdd(count), PORTS - count);
-            List<Integer> ports = IntStream.range(first, first + count).boxed().toList();
-            if (ports.stream().allMatch(NodeUnderTest::isFree)) {
-                return ports;
-            }
-        }
-    }
-
-    private static boolean isFree(int port) {
-        try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-            return socket.isBound();
-        } catch (IOException inUse) {
-            return false;
-        }
+        return TestPorts.next(count);
     }
 
     /** Waits for the next line of standard output. */
     public String nextLine() {
         try {
             return CompletableFuture.supplyAsync(this::readLine)
-                    .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                    .get(Await.LIMIT_MILLIS, TimeUnit.MILLISECONDS);
         } catch (Exception e) {
             throw new IllegalStateException(
                     "no line was printed; on standard error: " + stderr(), e);
@@ -171,7 +136,7 @@ public final class NodeUnderTest implements AutoCloseable {
 
     public int exitStatus() {
         try {
-            if (process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            if (process.waitFor(Await.LIMIT_MILLIS, TimeUnit.MILLISECONDS)) {
                 copyLog();
                 return process.exitValue();
             }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
+import coterie.ring.await.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -28,9 +29,6 @@ public final class PartitionableCluster implements AutoCloseable {
 
     /** Always more than one, so that every machine tests cross-shard paths. */
     private static final String SHARDS = "2";
-
-    private static final long TIMEOUT_MILLIS = 120_000;
-    private static final long POLL_MILLIS = 100;
 
     private final Path directory;
     private final int initialMembers;
@@ -248,16 +246,7 @@ public final class PartitionableCluster implements AutoCloseable {
      * Polls until the condition holds. Fails after a timeout that a healthy cluster never reaches.
      */
     public static void await(String description, BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TIMEOUT_MILLIS * 1_000_000;
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("waiting until " + description).isLessThan(deadline);
-            try {
-                Thread.sleep(POLL_MILLIS);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new IllegalStateException(e);
-            }
-        }
+        Await.until(description, condition::getAsBoolean);
     }
 
     @Override

@@ -2,9 +2,9 @@ package coterie.cli.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.ring.await.Await;
 import coterie.verify.Canary;
 import coterie.verify.VerificationResults;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -34,7 +34,7 @@ public final class VerifyLoad implements AutoCloseable {
     /** Returns the verification report. */
     public String stopAndAssertPassed() {
         close();
-        VerificationResults results = canary.runFinalChecks(Duration.ofMinutes(2));
+        VerificationResults results = canary.runFinalChecks(Await.LIMIT);
         String report = String.join("\n", results.reportLines());
         assertThat(results.hasPassed()).as(report).isTrue();
         return report;

@@ -16,11 +16,9 @@ import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests imports that end prematurely, against a mock node. */
-@Timeout(60)
 @Tag("ci")
 class InterruptedImportTest {
 

@@ -11,6 +11,7 @@ import coterie.client.Coterie;
 import coterie.client.Request;
 import coterie.client.Response;
 import coterie.config.SettingSources;
+import coterie.ring.await.Await;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
@@ -48,7 +49,7 @@ class PerRequestReplicaCountTest {
         try (EmbeddedCluster cluster =
                         new EmbeddedCluster(directory, NODES, new SettingSources())
                                 .awaitClusterId();
-                Coterie client = Coterie.builder(cluster.url(0)).build()) {
+                Coterie client = Coterie.builder(cluster.url(0)).timeout(Await.LIMIT).build()) {
             cluster.awaitSafe();
             ApiClient api = cluster.api(0);
             for (String bucket : List.of("exported", "deleted", "degraded")) {

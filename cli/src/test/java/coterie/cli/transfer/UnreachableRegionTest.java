@@ -26,14 +26,12 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The commands for all keys, while each of two regions has a key that the other lacks. */
 @Tag("ci")
-@Timeout(120)
 class UnreachableRegionTest {
     private static final int HOME = 0;
     private static final int EAST = 3;

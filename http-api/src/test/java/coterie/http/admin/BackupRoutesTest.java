@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
+import coterie.ring.await.Await;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -27,7 +27,7 @@ class BackupRoutesTest {
 
     private void assertNextSteps(String... expected) throws InterruptedException {
         for (String step : expected) {
-            assertThat(api.backupSteps.poll(30, TimeUnit.SECONDS)).isEqualTo(step);
+            assertThat(Await.next(api.backupSteps)).isEqualTo(step);
         }
     }
 

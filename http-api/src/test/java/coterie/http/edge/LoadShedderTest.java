@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.counting;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import coterie.ring.await.Await;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -205,7 +206,7 @@ class LoadShedderTest {
                             () -> {});
                 }
             });
-            assertThat(allStarted.await(60, TimeUnit.SECONDS)).isTrue();
+            Await.latch(allStarted);
             Map<Integer, Long> startsByIteration =
                     startIterations.stream()
                             .collect(Collectors.groupingBy(iteration -> iteration, counting()));

@@ -17,12 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Requests whose caller loses access while they are in progress. */
-@Timeout(60)
 class RevocationTest {
     private static final String ADMIN_TOKEN = AccessTokens.create("ops");
     private static final String APP_TOKEN = AccessTokens.create("app");

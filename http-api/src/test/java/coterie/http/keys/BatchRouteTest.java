@@ -15,6 +15,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.Command;
 import coterie.ring.ClusterId;
+import coterie.ring.await.Await;
 import coterie.security.Secrets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,8 +47,8 @@ class BatchRouteTest {
                         bytes,
                         100,
                         1_000,
-                        Duration.ofSeconds(30),
-                        Duration.ofMinutes(2),
+                        Duration.ofHours(1),
+                        Duration.ofHours(1),
                         TrustedProxies.NONE),
                 new AccessPolicy(Secrets.NONE, false, false));
     }
@@ -89,12 +90,12 @@ class BatchRouteTest {
                                 + body);
     }
 
-    /** Each poll is a round trip, which lets the event loop run its pending tasks. */
+    /** The round trips let the event loop run its pending tasks. */
     private static void await(ApiServer server, BooleanSupplier condition) {
-        for (int poll = 0; poll < 3 || !condition.getAsBoolean(); poll++) {
-            assertThat(poll).as("polls").isLessThan(20_000);
+        for (int i = 0; i < 3; i++) {
             server.request("GET", "/health/live");
         }
+        Await.until("the server is in the expected state", condition::getAsBoolean);
     }
 
     private static void awaitQuotaRelease(ApiServer server) {

@@ -20,15 +20,14 @@ import coterie.replication.strong.register.Version;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.ring.await.Await;
 import coterie.storage.ChangePosition;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.version.Content;
 import coterie.storage.version.Value;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
@@ -74,10 +73,6 @@ class ChangesRouteTest {
 
     private RawClient send(String request) {
         return new RawClient(api.port()).send(request);
-    }
-
-    private static <T> T next(BlockingQueue<T> queue) throws InterruptedException {
-        return Objects.requireNonNull(queue.poll(20, TimeUnit.SECONDS));
     }
 
     @Test
@@ -134,8 +129,8 @@ class ChangesRouteTest {
     void aStreamSendsEventsBeforeTheirCursorAndEndsWithAProblem() throws InterruptedException {
         api.feeds.outcome = null;
         try (RawClient client = send(STREAM)) {
-            next(api.feeds.pageListeners).accept(page(1, 1));
-            next(api.feeds.pageListeners).accept(FeedOutcome.Rejection.OTHER_FEED);
+            Await.next(api.feeds.pageListeners).accept(page(1, 1));
+            Await.next(api.feeds.pageListeners).accept(FeedOutcome.Rejection.OTHER_FEED);
             assertThat(client.receive().text().split("\n\n", -1))
                     .satisfiesExactly(
                             change -> assertThat(change).matches("event: change\ndata: \\{.*}"),
@@ -151,8 +146,8 @@ class ChangesRouteTest {
     void streamEndsWith401EventWhenCallerLosesAccess() throws InterruptedException {
         api.feeds.outcome = null;
         try (RawClient client = send(STREAM)) {
-            next(api.feeds.pageListeners).accept(page(1, 1));
-            Consumer<FeedOutcome> second = next(api.feeds.pageListeners);
+            Await.next(api.feeds.pageListeners).accept(page(1, 1));
+            Consumer<FeedOutcome> second = Await.next(api.feeds.pageListeners);
             api.store.commit(
                     new Command.AddCredential(
                             new Credential("a", "h", List.of(Grant.parse("admin")))));
@@ -167,10 +162,10 @@ class ChangesRouteTest {
     void stalledConsumerGetsNoFurtherPageAndIsCancelledOnDisconnect() throws InterruptedException {
         api.feeds.outcome = null;
         RawClient client = send(STREAM);
-        next(api.feeds.pageListeners).accept(page(24 << 20, 1));
+        Await.next(api.feeds.pageListeners).accept(page(24 << 20, 1));
         assertThat(api.feeds.pageListeners.poll(500, TimeUnit.MILLISECONDS)).isNull();
         client.reset();
-        assertThat(api.feeds.cancellations.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
+        Await.permit(api.feeds.cancellations);
     }
 
     @ParameterizedTest
@@ -179,12 +174,12 @@ class ChangesRouteTest {
         upgradeCluster();
         String watch = "GET " + key + "?wait=50s HTTP/1.1\r\nHost: localhost\r\n";
         try (RawClient client = send(watch + "\r\n")) {
-            Runnable signal = next(api.feeds.watchListeners);
+            Runnable signal = Await.next(api.feeds.watchListeners);
             api.put(key, "v");
             signal.run();
             String ifNoneMatch = "If-None-Match: " + client.receive().requiredHeader("ETag");
             client.send(watch + ifNoneMatch + "\r\n\r\n");
-            signal = next(api.feeds.watchListeners);
+            signal = Await.next(api.feeds.watchListeners);
             assertThat(api.request("GET", key + "?wait=10ms", ifNoneMatch).status()).isEqualTo(304);
             api.request("DELETE", key);
             signal.run();
@@ -206,11 +201,11 @@ class ChangesRouteTest {
                         + "\r\n\r\n";
         try (RawClient first = send(watch);
                 RawClient second = send(watch)) {
-            next(api.feeds.watchListeners);
-            next(api.feeds.watchListeners);
+            Await.next(api.feeds.watchListeners);
+            Await.next(api.feeds.watchListeners);
             assertProblem(api.request("GET", FEED + "?wait=1s"), 429, "watchers");
             second.reset();
-            assertThat(api.feeds.cancellations.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
+            Await.permit(api.feeds.cancellations);
             assertThat(api.request("GET", "/v1/kv/b/k?wait=10ms", ifNoneMatch).status())
                     .isEqualTo(304);
             api.gate.drain();
@@ -229,8 +224,8 @@ class ChangesRouteTest {
 
         api.feeds.outcome = null;
         try (RawClient client = send(STREAM)) {
-            next(api.feeds.pageListeners).accept(page(1, 1));
-            next(api.feeds.pageListeners);
+            Await.next(api.feeds.pageListeners).accept(page(1, 1));
+            Await.next(api.feeds.pageListeners);
             api.gate.drain();
             assertThat(client.receive().text()).containsPattern(retry.formatted("stopping", ""));
         }

@@ -7,11 +7,11 @@ import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
 import coterie.replication.api.Failure;
+import coterie.ring.await.Await;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -38,10 +38,10 @@ class LockRoutesTest {
 
     @Test
     void lockIsAcquiredRenewedAndReleased() {
-        RawClient.Response acquired = acquire("{\"owner\":\"a\",\"ttl\":\"15s\",\"wait\":\"5s\"}");
+        RawClient.Response acquired = acquire("{\"owner\":\"a\",\"ttl\":\"50s\",\"wait\":\"5s\"}");
         assertThat(acquired.status()).isEqualTo(200);
-        assertThat(acquired.text()).isEqualTo("{\"token\":1,\"ttl\":\"15s\"}");
-        assertThat(renew("{\"token\":1}").text()).isEqualTo("{\"token\":1,\"ttl\":\"15s\"}");
+        assertThat(acquired.text()).isEqualTo("{\"token\":1,\"ttl\":\"50s\"}");
+        assertThat(renew("{\"token\":1}").text()).isEqualTo("{\"token\":1,\"ttl\":\"50s\"}");
         RawClient.Response released = release("1");
         assertThat(released.status()).isEqualTo(204);
         assertThat(released.body()).isEmpty();
@@ -67,7 +67,7 @@ class LockRoutesTest {
         acquire("{\"owner\":\"a\"}");
         try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<RawClient.Response> waiting =
-                    clients.submit(() -> acquire("{\"owner\":\"b\",\"wait\":\"15s\"}"));
+                    clients.submit(() -> acquire("{\"owner\":\"b\",\"wait\":\"50s\"}"));
             strong.awaitRequests(4);
             assertThat(waiting.isDone()).isFalse();
             release("1");
@@ -102,11 +102,9 @@ class LockRoutesTest {
                             + body);
             strong.awaitRequests(4);
         }
-        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-        // Waits until the metrics request itself is the only one in flight.
-        while (!api.request("GET", "/metrics").text().contains("requests_running 1.0\n")) {
-            assertThat(System.nanoTime() - deadlineNanos).isNegative();
-        }
+        Await.until(
+                "only the metrics request is in flight",
+                () -> api.request("GET", "/metrics").text().contains("requests_running 1.0\n"));
         release("1");
         assertThat(acquire("{\"owner\":\"b\"}").json().get("token").asInt()).isEqualTo(2);
     }

@@ -10,6 +10,7 @@ import coterie.replication.membership.metadata.HostPort;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
+import coterie.ring.await.Await;
 import coterie.storage.binary.MalformedException;
 import io.vertx.core.buffer.Buffer;
 import java.util.Arrays;
@@ -259,7 +260,7 @@ class HandshakeTest {
         PeerTransport n1 = fixture.start(settingsWithRunId(N1, 1), listener);
         PeerTransport n2 = fixture.start(settingsWithRunId(N2, 2), new RecordingPeerListener());
         listener.waitFor("connected n2");
-        TransportFixture.awaitCondition(() -> n1.statistics().incomingConnections() == 1);
+        Await.until("n1 has accepted the connection", () -> n1.statistics().incomingConnections() == 1);
 
         try (RawPeer duplicate = new RawPeer(fixture.address(N1))) {
             assertThat(duplicate.sendHello(settingsWithRunId(N2, 3), settingsWithRunId(N1, 1)))
@@ -274,7 +275,7 @@ class HandshakeTest {
         }
         TransportFixture.await(n2.abort());
         listener.waitFor("disconnected n2");
-        TransportFixture.awaitCondition(() -> n1.statistics().incomingConnections() == 0);
+        Await.until("the connection is closed", () -> n1.statistics().incomingConnections() == 0);
 
         try (RawPeer successor = new RawPeer(fixture.address(N1))) {
             assertThat(successor.sendHello(settingsWithRunId(N2, 3), settingsWithRunId(N1, 1)))
@@ -395,7 +396,7 @@ class HandshakeTest {
                         fixture.settings(OTHER_CLUSTER_ID, N2, TransportFixture.LIMITS),
                         new RecordingPeerListener());
         listener.waitFor("disconnected n2");
-        TransportFixture.awaitCondition(() -> rejections(local) > 1 && rejections(remote) > 1);
+        Await.until("both nodes have rejected twice", () -> rejections(local) > 1 && rejections(remote) > 1);
         assertThat(remote.statistics().rejectedHandshakes().get(RejectionReason.OTHER_CLUSTER))
                 .isGreaterThan(1);
         assertThat(local.statistics().outgoingConnections()).isZero();

@@ -8,6 +8,7 @@ import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.transport.message.Gossip;
 import coterie.replication.transport.message.PeerReply;
 import coterie.ring.Epoch;
+import coterie.ring.await.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -202,7 +203,7 @@ class HostilePeerTest {
         }
         assertThat(node.statistics().rejectedHandshakes())
                 .containsEntry(RejectionReason.OVERLOADED, 1L);
-        TransportFixture.awaitCondition(this::isAccepted);
+        Await.until("a connection is accepted", this::isAccepted);
     }
 
     /** Opens a connection with a request that stays pending. */
@@ -224,7 +225,7 @@ class HostilePeerTest {
     @Test
     void rejectsSecondNonMemberRequestOnOneConnection() throws Exception {
         try (RawPeer nonMember = sendNonMemberRequest()) {
-            Consumer<byte[]> responder = RecordingPeerListener.await(pendingResponders);
+            Consumer<byte[]> responder = Await.next(pendingResponders);
             nonMember.write(NonMemberFrame.encodeRequest(new byte[] {2}).getBytes());
             assertRejected(nonMember, RejectionReason.MALFORMED);
             responder.accept(new byte[1]);
@@ -238,7 +239,7 @@ class HostilePeerTest {
         for (String frameHex : List.of("00000009" + "00".repeat(9), "00001001", "00000000")) {
             long before = node.statistics().malformedFrames();
             try (RawPeer nonMember = sendNonMemberRequest()) {
-                RecordingPeerListener.await(pendingResponders);
+                Await.next(pendingResponders);
                 nonMember.write(HexFormat.of().parseHex(frameHex));
                 assertThat(nonMember.isClosedByPeer()).isTrue();
             }
@@ -290,7 +291,7 @@ class HostilePeerTest {
         try {
             for (int i = 0; i < NonMemberRequestCounter.MAX_IN_PROGRESS; i++) {
                 nonMembers.add(sendNonMemberRequest());
-                RecordingPeerListener.await(pendingResponders);
+                Await.next(pendingResponders);
             }
             connectAsMember().close();
             try (RawPeer extra = sendNonMemberRequest()) {
@@ -320,10 +321,10 @@ class HostilePeerTest {
                         64 << 10,
                         1 << 20,
                         Duration.ofMillis(20),
-                        Duration.ofSeconds(10),
+                        Await.LIMIT,
                         Duration.ofMillis(1),
                         Duration.ofMillis(50),
-                        Duration.ofSeconds(10));
+                        Await.LIMIT);
         node = fixture.create(fixture.settings(TransportFixture.CLUSTER, N1, limits), 1);
         fixture.start(node, listener);
         try (RawPeer peer = new RawPeer(fixture.address(N1))) {

@@ -1,10 +1,10 @@
 package coterie.replication.transport;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.replication.membership.metadata.HostPort;
+import coterie.ring.await.Await;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -15,9 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 class NameLookupTest {
 
     private final Vertx vertx = Vertx.vertx();
@@ -29,7 +27,7 @@ class NameLookupTest {
     private InetAddress fakeResolve(String name) throws UnknownHostException {
         resolvedNames.add(name);
         if (name.equals("slow.test")) {
-            slowLookupGate.orTimeout(20, SECONDS).join();
+            Await.result(slowLookupGate);
         } else if (name.equals("unknown.test")) {
             throw new UnknownHostException(name);
         }

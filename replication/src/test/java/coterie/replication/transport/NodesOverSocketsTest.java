@@ -21,6 +21,7 @@ import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
+import coterie.ring.await.Await;
 import coterie.storage.StorageEngine;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.testkit.SimulatedDisk;
@@ -41,7 +42,7 @@ class NodesOverSocketsTest {
     private static final Ring RING =
             Ring.initial(List.of(Member.of(N1), Member.of(N2), Member.of(N3)), 64);
     private static final int SHARDS = 2;
-    private static final long TIMEOUT_NANOS = 20_000_000_000L;
+    private static final long TIMEOUT_NANOS = Await.LIMIT.toNanos();
     private static final int KEYS = 200;
 
     private final TransportFixture fixture = new TransportFixture();
@@ -64,7 +65,7 @@ class NodesOverSocketsTest {
                     new ShardDependencies(
                             shard.mailbox(),
                             shard.environment(),
-                            RecordingPeerListener.await(engines),
+                            Await.next(engines),
                             event -> {}));
         }
         Node node = new Node(self, ClusterMetadata.initial(RING), NodeSettings.DEFAULT, parts);
@@ -85,7 +86,7 @@ class NodesOverSocketsTest {
     private static void awaitConnected(StartedNode node, int peers) throws Exception {
         // Being connected is not enough: until a peer has replied to a ping, requests use fallbacks
         // instead of it.
-        TransportFixture.awaitCondition(() ->
+        Await.until("the peers are connected", () ->
                 node.transport().peers().stream()
                                 .filter(PeerStatus::connected)
                                 .filter(peer -> node.node().isReachable(peer.id()))
@@ -122,7 +123,7 @@ class NodesOverSocketsTest {
                 .put(
                         new PutRequest(key(number), content, null, n, w, null, TIMEOUT_NANOS),
                         outcomes::add);
-        return RecordingPeerListener.await(outcomes);
+        return Await.next(outcomes);
     }
 
     private static void assertFound(StartedNode coordinator, int number, Integer n, ReplicaCount r)
@@ -132,7 +133,7 @@ class NodesOverSocketsTest {
                 .node()
                 .ordinaryKeys()
                 .get(new GetRequest(key(number), null, n, r, null, TIMEOUT_NANOS), outcomes::add);
-        assertThat(RecordingPeerListener.await(outcomes))
+        assertThat(Await.next(outcomes))
                 .isInstanceOfSatisfying(
                         ReadOutcome.Read.class,
                         read ->
@@ -163,7 +164,7 @@ class NodesOverSocketsTest {
                 .list(
                         new ListRequest("cities", new byte[0], null, 1_000, TIMEOUT_NANOS),
                         listed::add);
-        assertThat(RecordingPeerListener.await(listed))
+        assertThat(Await.next(listed))
                 .isInstanceOfSatisfying(
                         ListOutcome.Listed.class, page -> assertThat(page.keys()).hasSize(KEYS));
     }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.ring.await.Await;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** Tests requests from a non-member to a member, over real sockets. */
 class NonMemberCallTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Await.LIMIT;
 
     private final Vertx vertx = Vertx.vertx();
     private final TransportFixture fixture = new TransportFixture();
@@ -76,7 +77,7 @@ class NonMemberCallTest {
     void deliversRequestAndReturnsResponse() throws Exception {
         PeerTransport member = startMember(TransportFixture.LIMITS);
         Future<byte[]> call = send("may I join?");
-        ReceivedRequest request = RecordingPeerListener.await(receivedRequests);
+        ReceivedRequest request = Await.next(receivedRequests);
         assertThat(request.request()).isEqualTo("may I join?");
         assertThat(request.remote()).startsWith("127.0.0.1:");
         request.responder().accept("yes".getBytes(UTF_8));
@@ -92,7 +93,7 @@ class NonMemberCallTest {
             nonMember.write(
                     HexFormat.of()
                             .parseHex("0000000c" + "436f7465" + "04" + "00010000" + "02" + "6869"));
-            ReceivedRequest request = RecordingPeerListener.await(receivedRequests);
+            ReceivedRequest request = Await.next(receivedRequests);
             assertThat(request.request()).isEqualTo("hi");
             request.responder().accept("you".getBytes(UTF_8));
             assertThat(nonMember.readFrame())
@@ -112,7 +113,7 @@ class NonMemberCallTest {
             response[i] = (byte) (i * 31);
         }
         Future<byte[]> call = send(request, TIMEOUT);
-        ReceivedRequest received = RecordingPeerListener.await(receivedRequests);
+        ReceivedRequest received = Await.next(receivedRequests);
         assertThat(received.request()).hasSize(request.length);
         received.responder().accept(response);
         assertThat(TransportFixture.await(call)).isEqualTo(response);
@@ -151,7 +152,7 @@ class NonMemberCallTest {
     void isRejectedWhenTheResponseIsTooLong() throws Exception {
         PeerTransport member = startMember(TransportFixture.LIMITS);
         Future<byte[]> call = send("request");
-        RecordingPeerListener.await(receivedRequests)
+        Await.next(receivedRequests)
                 .responder()
                 .accept(new byte[NonMemberListener.MAX_RESPONSE_BYTES + 1]);
         NonMemberCall.Failure failure = failureOf(call);
@@ -165,7 +166,7 @@ class NonMemberCallTest {
         PeerTransport member = startMember(limitsWithResponseTimeout(Duration.ofMillis(1)));
         Future<byte[]> call = send("first request");
         assertThat(failureOf(call).rejection()).isEqualTo(RejectionReason.NO_ANSWER);
-        RecordingPeerListener.await(receivedRequests).responder().accept(new byte[1]);
+        Await.next(receivedRequests).responder().accept(new byte[1]);
         assertThat(failureOf(send("second request")).rejection())
                 .isEqualTo(RejectionReason.NO_ANSWER);
         assertThat(rejections(member, RejectionReason.NO_ANSWER)).isEqualTo(2);
@@ -175,8 +176,8 @@ class NonMemberCallTest {
         return new PeerSettings.Limits(
                 64 << 10,
                 1 << 20,
-                Duration.ofSeconds(10),
-                Duration.ofSeconds(10),
+                Await.LIMIT,
+                Await.LIMIT,
                 Duration.ofMillis(1),
                 Duration.ofMillis(50),
                 timeout);
@@ -187,7 +188,7 @@ class NonMemberCallTest {
         startMember(TransportFixture.LIMITS);
         try (RawPeer nonMember = RawPeer.withSmallReceiveBuffer(fixture.address(N1))) {
             nonMember.write(NonMemberFrame.encodeRequest("request".getBytes(UTF_8)).getBytes());
-            ReceivedRequest request = RecordingPeerListener.await(receivedRequests);
+            ReceivedRequest request = Await.next(receivedRequests);
             byte[] first = new byte[NonMemberListener.MAX_RESPONSE_BYTES];
             request.responder().accept(first);
             request.responder().accept("second".getBytes(UTF_8));
@@ -204,9 +205,9 @@ class NonMemberCallTest {
         assertThat(failureOf(send(new byte[1], Duration.ofMillis(20))))
                 .hasMessage(fixture.address(N1) + " did not respond within 20 ms");
         // A response to a caller that has disconnected is discarded.
-        RecordingPeerListener.await(receivedRequests).responder().accept(new byte[1]);
+        Await.next(receivedRequests).responder().accept(new byte[1]);
         Future<byte[]> call = send("second request");
-        RecordingPeerListener.await(receivedRequests).responder().accept(new byte[] {1});
+        Await.next(receivedRequests).responder().accept(new byte[] {1});
         assertThat(TransportFixture.await(call)).containsExactly(1);
     }
 
@@ -217,7 +218,7 @@ class NonMemberCallTest {
         List<ReceivedRequest> requests = new ArrayList<>();
         for (int i = 0; i < NonMemberRequestCounter.MAX_IN_PROGRESS; i++) {
             calls.add(send("request " + i));
-            requests.add(RecordingPeerListener.await(receivedRequests));
+            requests.add(Await.next(receivedRequests));
         }
         assertThat(failureOf(send("one more")).rejection()).isEqualTo(RejectionReason.OVERLOADED);
         assertThat(rejections(member, RejectionReason.OVERLOADED)).isEqualTo(1);
@@ -231,19 +232,19 @@ class NonMemberCallTest {
         for (int i = 0; i < NonMemberRequestCounter.MAX_IN_PROGRESS; i++) {
             try (RawPeer disconnectingCaller = new RawPeer(fixture.address(N1))) {
                 disconnectingCaller.write(NonMemberFrame.encodeRequest(new byte[1]).getBytes());
-                RecordingPeerListener.await(receivedRequests);
+                Await.next(receivedRequests);
             }
         }
-        TransportFixture.awaitCondition(this::isRequestServed);
+        Await.until("a request is served", this::isRequestServed);
     }
 
     private boolean isRequestServed() throws Exception {
         Future<byte[]> call = send("request");
-        TransportFixture.awaitCondition(() -> call.isComplete() || !receivedRequests.isEmpty());
+        Await.until("the call ends or arrives", () -> call.isComplete() || !receivedRequests.isEmpty());
         if (call.isComplete()) {
             return false;
         }
-        RecordingPeerListener.await(receivedRequests).responder().accept(new byte[1]);
+        Await.next(receivedRequests).responder().accept(new byte[1]);
         return TransportFixture.await(call).length == 1;
     }
 
@@ -252,10 +253,11 @@ class NonMemberCallTest {
         PeerTransport member = startMember(limitsWithResponseTimeout(Duration.ofMillis(200)));
         try (RawPeer stalledCaller = RawPeer.withSmallReceiveBuffer(fixture.address(N1))) {
             stalledCaller.write(NonMemberFrame.encodeRequest(new byte[1]).getBytes());
-            RecordingPeerListener.await(receivedRequests)
+            Await.next(receivedRequests)
                     .responder()
                     .accept(new byte[NonMemberListener.MAX_RESPONSE_BYTES]);
-            TransportFixture.awaitCondition(
+            Await.until(
+                    "the response times out",
                     () -> rejections(member, RejectionReason.NO_ANSWER) == 1);
             assertThat(stalledCaller.isClosedByPeer()).isTrue();
         }

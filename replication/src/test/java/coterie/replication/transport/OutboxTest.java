@@ -13,6 +13,7 @@ import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
+import coterie.ring.await.Await;
 import coterie.storage.version.Content;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.net.NetSocketInternal;
@@ -24,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class OutboxTest {
@@ -65,7 +65,7 @@ class OutboxTest {
                             Duration.ofSeconds(1),
                             Duration.ofSeconds(1),
                             Duration.ofSeconds(1),
-                            Duration.ofSeconds(10));
+                            Await.LIMIT);
             Outbox outbox = new Outbox(loop, limits, counters, () -> 0);
             for (int i = 0; i < FRAMES; i++) {
                 assertThat(outbox.isCongested())
@@ -148,7 +148,7 @@ class OutboxTest {
                     Message message = writeRequestOfSize(32 << 10);
                     CompletableFuture<Void> firstDrop = new CompletableFuture<>();
                     sendUntilDropped(n1, shard, message, firstDrop);
-                    firstDrop.get(20, TimeUnit.SECONDS);
+                    Await.result(firstDrop);
                     assertThat(n1.statistics().droppedSends()).isPositive();
                     assertThat(n1.statistics().outgoingConnections()).isEqualTo(1);
                 }

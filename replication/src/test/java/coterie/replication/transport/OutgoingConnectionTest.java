@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Epoch;
+import coterie.ring.await.Await;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.NetClient;
 import java.util.List;
@@ -39,7 +40,8 @@ class OutgoingConnectionTest {
 
             loop.execute(() -> new OutgoingConnection(loop, peer, context, client).open());
 
-            TransportFixture.awaitCondition(
+            Await.until(
+                    "the attempt has ended",
                     () -> peer.status().connectionAttempted() || !fixture.fatalErrors.isEmpty());
             assertThat(fixture.fatalErrors).isEmpty();
         } finally {

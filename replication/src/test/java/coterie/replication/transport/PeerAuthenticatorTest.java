@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import coterie.replication.transport.PeerAuthenticator.Rollout;
 import coterie.replication.transport.message.PeerReply;
 import coterie.ring.Epoch;
+import coterie.ring.await.Await;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -53,7 +54,8 @@ class PeerAuthenticatorTest {
                     fixture.start(
                             fixture.settings(N2).withAuthenticator(second),
                             new RecordingPeerListener());
-            TransportFixture.awaitCondition(
+            Await.until(
+                    "both nodes are connected",
                     () -> n1.peers().getFirst().connected() && n2.peers().getFirst().connected());
             ShardLoop loop = n2.shards().getFirst();
             loop.mailbox()
@@ -75,7 +77,7 @@ class PeerAuthenticatorTest {
                             new RecordingPeerListener());
             fixture.start(
                     fixture.settings(N2).withAuthenticator(second), new RecordingPeerListener());
-            TransportFixture.awaitCondition(() ->
+            Await.until("the peer is rejected", () ->
                     n1.peers().getFirst().rejection() == RejectionReason.UNTRUSTED
                             && n1.statistics()
                                             .rejectedHandshakes()

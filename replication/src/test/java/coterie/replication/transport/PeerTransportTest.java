@@ -13,6 +13,7 @@ import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.ring.await.Await;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
@@ -22,7 +23,6 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -147,12 +147,12 @@ class PeerTransportTest {
             shard.mailbox().post(() -> shard.environment().send(N2, ping(shard.index())));
         }
         List<List<Object>> arrived =
-                List.of(RecordingPeerListener.await(threads), RecordingPeerListener.await(threads));
+                List.of(Await.next(threads), Await.next(threads));
         List<List<Object>> expected = new ArrayList<>();
         for (ShardLoop shard : n2.shards()) {
             BlockingQueue<Thread> thread = new LinkedBlockingQueue<>();
             shard.mailbox().post(() -> thread.add(Thread.currentThread()));
-            expected.add(List.of((long) shard.index(), RecordingPeerListener.await(thread)));
+            expected.add(List.of((long) shard.index(), Await.next(thread)));
         }
         assertThat(arrived).containsExactlyInAnyOrderElementsOf(expected);
     }
@@ -198,11 +198,11 @@ class PeerTransportTest {
         return new PeerSettings.Limits(
                 64 << 10,
                 1 << 20,
-                Duration.ofSeconds(10),
+                Await.LIMIT,
                 Duration.ofMillis(1),
                 Duration.ofMillis(1),
                 Duration.ofMillis(50),
-                Duration.ofSeconds(10));
+                Await.LIMIT);
     }
 
     @Test
@@ -219,7 +219,7 @@ class PeerTransportTest {
                     n1.close();
                     sent.countDown();
                 });
-        assertThat(sent.await(20, TimeUnit.SECONDS)).isTrue();
+        Await.latch(sent);
         assertThat(listener2.nextMessage().message()).isEqualTo(ping(1));
     }
 
@@ -237,7 +237,7 @@ class PeerTransportTest {
                     shard.context()
                             .runOnContext(_ -> shard.context().runOnContext(_ -> done.countDown()));
                 });
-        assertThat(done.await(20, TimeUnit.SECONDS)).isTrue();
+        Await.latch(done);
         assertThat(ran).isEmpty();
     }
 
@@ -253,7 +253,7 @@ class PeerTransportTest {
                     receivedDuringSend.add(listener1.messages.size());
                     sent.countDown();
                 });
-        assertThat(sent.await(20, TimeUnit.SECONDS)).isTrue();
+        Await.latch(sent);
         assertThat(receivedDuringSend).containsExactly(0);
         assertThat(listener1.nextMessage())
                 .isEqualTo(new RecordingPeerListener.Received(N1, ping(3)));
@@ -295,7 +295,7 @@ class PeerTransportTest {
                 .post(() -> {
                     throw bug;
                 });
-        assertThat(RecordingPeerListener.await(fixture.fatalErrors)).isSameAs(bug);
+        assertThat(Await.next(fixture.fatalErrors)).isSameAs(bug);
     }
 
     @Test
@@ -311,7 +311,7 @@ class PeerTransportTest {
                     shard.environment().schedule(3_000_000, done::countDown);
                     first.cancel();
                 });
-        assertThat(done.await(20, TimeUnit.SECONDS)).isTrue();
+        Await.latch(done);
         assertThat(fired).containsExactly("second");
     }
 }

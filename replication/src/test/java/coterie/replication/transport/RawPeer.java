@@ -4,6 +4,7 @@ import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.MessageCodec;
 import coterie.ring.Epoch;
+import coterie.ring.await.Await;
 import coterie.storage.binary.Output;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
@@ -17,8 +18,6 @@ import java.util.List;
 /** A blocking socket with which tests send valid or invalid frames of the peer protocol. */
 final class RawPeer implements AutoCloseable {
 
-    private static final int READ_TIMEOUT_MILLIS = 20_000;
-
     private final Socket socket;
     private final DataInputStream in;
 
@@ -28,7 +27,7 @@ final class RawPeer implements AutoCloseable {
 
     RawPeer(Socket socket) throws IOException {
         this.socket = socket;
-        socket.setSoTimeout(READ_TIMEOUT_MILLIS);
+        socket.setSoTimeout(Await.LIMIT_MILLIS);
         in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
     }
 

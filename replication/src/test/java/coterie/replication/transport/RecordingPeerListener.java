@@ -1,20 +1,14 @@
 package coterie.replication.transport;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import coterie.replication.shard.PeerListener;
 import coterie.replication.transport.message.Message;
 import coterie.ring.NodeId;
+import coterie.ring.await.Await;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /** Records messages and connection events, so that a test can wait for them. */
 class RecordingPeerListener implements PeerListener {
-
-    /** Far longer than any operation in these tests takes. */
-    private static final long TIMEOUT_SECONDS = 20;
 
     final BlockingQueue<Received> messages = new LinkedBlockingQueue<>();
     private final BlockingQueue<String> connectionEvents = new LinkedBlockingQueue<>();
@@ -43,12 +37,12 @@ class RecordingPeerListener implements PeerListener {
 
     /** Waits for the next message. */
     Received nextMessage() throws InterruptedException {
-        return await(messages);
+        return Await.next(messages);
     }
 
     /** Waits for the next connection event. */
     String nextConnectionEvent() throws InterruptedException {
-        return await(connectionEvents);
+        return Await.next(connectionEvents);
     }
 
     /** Waits for the given connection event, and discards earlier events. */
@@ -59,9 +53,4 @@ class RecordingPeerListener implements PeerListener {
         }
     }
 
-    static <T> T await(BlockingQueue<T> queue) throws InterruptedException {
-        @Nullable T next = queue.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        assertThat(next).as("timed out waiting for an element").isNotNull();
-        return next;
-    }
 }

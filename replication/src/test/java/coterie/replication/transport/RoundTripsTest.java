@@ -10,9 +10,9 @@ import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.PeerReply;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
+import coterie.ring.await.Await;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class RoundTripsTest {
@@ -78,8 +78,8 @@ class RoundTripsTest {
             Echo responder = new Echo(n2.shards().getFirst());
             fixture.start(n1, requester);
             fixture.start(n2, responder);
-            assertThat(requester.connected.await(20, TimeUnit.SECONDS)).isTrue();
-            assertThat(responder.connected.await(20, TimeUnit.SECONDS)).isTrue();
+            Await.latch(requester.connected);
+            Await.latch(responder.connected);
 
             long startNanos = System.nanoTime();
             n1.shards()
@@ -90,7 +90,7 @@ class RoundTripsTest {
                             requester.sendRequest(N2);
                         }
                     });
-            assertThat(requester.done.await(60, TimeUnit.SECONDS)).isTrue();
+            Await.latch(requester.done);
             long elapsedNanos = System.nanoTime() - startNanos;
             TransportStatistics statistics = n1.statistics();
             System.out.printf(

@@ -11,6 +11,7 @@ import coterie.replication.transport.message.Gossip;
 import coterie.replication.transport.message.Message;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
+import coterie.ring.await.Await;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;
@@ -70,7 +71,7 @@ class TransportMembershipTest {
     private static List<HostPort> connections(ShardLoop loop) throws InterruptedException {
         BlockingQueue<List<HostPort>> connections = new LinkedBlockingQueue<>();
         loop.context().runOnContext(_ -> connections.add(loop.connectionAddresses()));
-        return RecordingPeerListener.await(connections);
+        return Await.next(connections);
     }
 
     @Test
@@ -134,7 +135,7 @@ class TransportMembershipTest {
         listener1.waitFor("disconnected n2");
         listener2.waitFor(FORMER_MEMBER_REJECTION);
         listener2.waitFor(FORMER_MEMBER_REJECTION);
-        TransportFixture.awaitCondition(() -> n1.statistics().incomingConnections() == 0);
+        Await.until("the connection is closed", () -> n1.statistics().incomingConnections() == 0);
         assertThat(n1.statistics().outgoingConnections()).isZero();
         assertThat(n1.peers()).isEmpty();
         for (ShardLoop loop : n1.shards()) {
@@ -143,7 +144,7 @@ class TransportMembershipTest {
         assertThat(n2.statistics().rejectedByPeers())
                 .containsEntry(RejectionReason.FORMER_MEMBER, 2L);
         send(n1, 0, N2, ping(3));
-        TransportFixture.awaitCondition(() -> n1.statistics().droppedSends() == 1);
+        Await.until("the message is dropped", () -> n1.statistics().droppedSends() == 1);
     }
 
     @Test
@@ -160,7 +161,7 @@ class TransportMembershipTest {
                 listener2.waitFor("rejected by n1: gone");
             }
             send(n2, 0, N1, ping(1));
-            TransportFixture.awaitCondition(() -> n2.statistics().droppedSends() == 1);
+            Await.until("the message is dropped", () -> n2.statistics().droppedSends() == 1);
             try (RawPeer n1 = new RawPeer(fixture.address(N2))) {
                 n1.sendHello(settingsWithPeers(N1, N2), settingsWithPeers(N2, N1));
                 try (RawPeer acceptingPeer = new RawPeer(server.accept())) {
@@ -246,7 +247,7 @@ class TransportMembershipTest {
         for (ShardLoop loop : n1.shards()) {
             assertThat(connections(loop)).isEmpty();
         }
-        TransportFixture.awaitCondition(() ->
+        Await.until("all connections are closed", () ->
                 n1.statistics().outgoingConnections() == 0
                         && n1.statistics().incomingConnections() == 0);
         n1.setMembers(members(N1, N2), Set.of());

@@ -17,6 +17,7 @@ import coterie.http.edge.ReadinessGate;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.Grant;
 import coterie.ring.ClusterId;
+import coterie.ring.await.Await;
 import coterie.security.AccessKeys;
 import coterie.security.Secrets;
 import coterie.telemetry.Logging;
@@ -28,20 +29,17 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.DoublePredicate;
 import java.util.zip.CRC32;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 /** Tests the DynamoDB HTTP endpoint with a fake database behind it. */
-@Timeout(60)
 class DynamoEndpointTest {
 
     private static final int LIMIT_BYTES = 1 << 20;
@@ -123,11 +121,9 @@ class DynamoEndpointTest {
     }
 
     private void awaitBufferedBytes(DoublePredicate isExpected) {
-        long deadline = System.nanoTime() + 20_000_000_000L;
-        while (!isExpected.test(api.registry.get("coterie.http.held.bytes").gauge().value())) {
-            assertThat(System.nanoTime()).isLessThan(deadline);
-            Thread.onSpinWait();
-        }
+        Await.until(
+                "the expected bytes are buffered",
+                () -> isExpected.test(api.registry.get("coterie.http.held.bytes").gauge().value()));
     }
 
     @Test
@@ -362,9 +358,9 @@ class DynamoEndpointTest {
                         requests.getLast().auditLogger().accept(() -> listener.accept(ok(2)));
                     };
             call("DeleteTable", HOST);
-            assertThat(lines.poll(20, TimeUnit.SECONDS)).isEqualTo("begins DeleteTable orders");
+            assertThat(Await.next(lines)).isEqualTo("begins DeleteTable orders");
 
-            assertThat(lines.poll(20, TimeUnit.SECONDS)).isEqualTo("DeleteTable orders 200");
+            assertThat(Await.next(lines)).isEqualTo("DeleteTable orders 200");
         } finally {
             audit.detachAppender(appender);
         }

@@ -1,5 +1,6 @@
 package coterie.storage.core;
 
+import coterie.ring.await.Await;
 import coterie.storage.ShardTable;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.LogTail;
@@ -30,10 +31,15 @@ public final class EngineInternals {
 
     /** Waits until all synced updates are in the tables. */
     public static void flushAndWait(Engine engine) {
-        while (engine.buffers().hasUnflushedEntries()) {
-            engine.writer().requestFlush();
-            Thread.onSpinWait();
-        }
+        Await.until(
+                "all entries are flushed",
+                () -> {
+                    if (!engine.buffers().hasUnflushedEntries()) {
+                        return true;
+                    }
+                    engine.writer().requestFlush();
+                    return false;
+                });
     }
 
     public static void requestFlush(Engine engine) {

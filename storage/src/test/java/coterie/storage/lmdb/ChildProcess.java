@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import coterie.ring.await.Await;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,9 +19,6 @@ import java.util.function.Predicate;
  * output.
  */
 final class ChildProcess implements AutoCloseable {
-
-    /** Guards against a hung child. No test asserts on this duration. */
-    private static final long TIMEOUT_SECONDS = 60;
 
     private final Process process;
     private final Writer input;
@@ -115,7 +113,7 @@ final class ChildProcess implements AutoCloseable {
 
     /** Waits for a matching output line, which may already have arrived. */
     synchronized String await(Predicate<String> condition) throws InterruptedException {
-        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        long deadlineNanos = System.nanoTime() + Await.LIMIT.toNanos();
         for (int index = 0; ; ) {
             for (; index < lines.size(); index++) {
                 if (condition.test(lines.get(index))) {
@@ -132,7 +130,7 @@ final class ChildProcess implements AutoCloseable {
 
     /** Waits until the given number of lines has arrived, or the child has exited. */
     synchronized void awaitLineCount(int count) throws InterruptedException {
-        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        long deadlineNanos = System.nanoTime() + Await.LIMIT.toNanos();
         while (lines.size() < count && !atEnd) {
             long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
             if (remainingMillis <= 0) {
@@ -153,9 +151,9 @@ final class ChildProcess implements AutoCloseable {
 
     /** Returns the exit code. */
     int awaitExit() throws InterruptedException {
-        assert process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) : "the child is still running";
+        int status = Await.exitStatus(process);
         reader.join();
-        return process.exitValue();
+        return status;
     }
 
     @Override

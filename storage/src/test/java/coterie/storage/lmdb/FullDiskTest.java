@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import coterie.ring.await.Await;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.UpdateOutcome.Cause;
 import coterie.storage.core.EngineInternals;
@@ -160,9 +161,7 @@ final class FullDiskTest {
         }
         useUpFreeSpace(fillerFile);
         EngineInternals.requestFlush(store.engine);
-        while (!EngineInternals.isFlushBlockedByFullDisk(store.engine)) {
-            Thread.onSpinWait();
-        }
+        Await.until("the flush is blocked", () -> EngineInternals.isFlushBlockedByFullDisk(store.engine));
         assertThat(store.update(LmdbTestStore.key("more"), LmdbTestStore.put(10_000)))
                 .isEqualTo(FULL);
         for (int i = 0; i < 20; i++) {

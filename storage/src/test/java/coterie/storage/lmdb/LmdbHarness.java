@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.ring.await.Await;
 import coterie.storage.EngineHarness;
 import coterie.storage.ShardTable;
 import coterie.storage.StorageEngine;
@@ -28,7 +29,6 @@ import org.jspecify.annotations.Nullable;
 final class LmdbHarness implements EngineHarness {
 
     private static final long RESERVE_BYTES = 1 << 20;
-    private static final long TIMEOUT_SECONDS = 60;
 
     private final StorageSettings settings;
     private final Random random = new Random(42);
@@ -86,7 +86,7 @@ final class LmdbHarness implements EngineHarness {
 
     @Override
     public void runUntil(BooleanSupplier done) {
-        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        long deadlineNanos = System.nanoTime() + Await.LIMIT.toNanos();
         while (!done.getAsBoolean()) {
             try {
                 Runnable task =

@@ -2,6 +2,7 @@ package coterie.storage.lmdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.ring.await.Await;
 import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.UpdateOutcome;
@@ -20,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -35,7 +35,6 @@ final class LmdbShardLimitsTest {
     @TempDir Path directory;
 
     @Test
-    @Timeout(60)
     void memoryMapGrowsDuringConcurrentReadsWithoutDataLoss() throws Exception {
         try (LmdbTestStore store =
                 new LmdbTestStore(
@@ -74,10 +73,8 @@ final class LmdbShardLimitsTest {
             reader.join();
 
             assertThat(wrongReads).hasValue(0);
-            while (store.engine.statistics().mapBytes() < 32 << 20) {
-                // Durable writes may not have been flushed from the log yet.
-                Thread.onSpinWait();
-            }
+            // Durable writes may not have been flushed from the log yet.
+            Await.until("the map grows", () -> store.engine.statistics().mapBytes() >= 32 << 20);
             for (int i = 0; i < 1_000; i++) {
                 assertThat(sizeOf(store.read(LmdbTestStore.key("k" + i)))).isEqualTo(VALUE_BYTES);
             }
@@ -173,16 +170,12 @@ final class LmdbShardLimitsTest {
             List<CompletableFuture<UpdateOutcome>> outcomes = new ArrayList<>();
             for (int i = 0; i < 10; i++) {
                 outcomes.add(store.updateAsync(LmdbTestStore.key("k" + i), LmdbTestStore.put(1)));
-                while (!store.writerPermits.hasQueuedThreads()) {
-                    Thread.onSpinWait();
-                }
+                Await.until("the writer is queued", store.writerPermits::hasQueuedThreads);
             }
             store.writerPermits.release();
             outcomes.forEach(CompletableFuture::join);
             assertThat(store.engine.statistics().commits()).isEqualTo(1);
-            while (store.writerPermits.availablePermits() == 0) {
-                Thread.onSpinWait();
-            }
+            Await.until("the permit is free", () -> store.writerPermits.availablePermits() > 0);
         }
     }
 
@@ -191,9 +184,7 @@ final class LmdbShardLimitsTest {
         StorageSettings async = SETTINGS.withDurability(Durability.ASYNC, Duration.ofMillis(5));
         try (LmdbTestStore store = new LmdbTestStore(directory, async, new Random(1))) {
             store.update(LmdbTestStore.key("k0"), LmdbTestStore.put("v"));
-            while (store.engine.statistics().commits() == 0) {
-                Thread.onSpinWait();
-            }
+            Await.until("the shard commits", () -> store.engine.statistics().commits() > 0);
         }
         StorageSettings hourlySync = SETTINGS.withDurability(Durability.ASYNC, Duration.ofHours(1));
         try (LmdbTestStore store = new LmdbTestStore(directory, hourlySync, new Random(2))) {
@@ -213,9 +204,7 @@ final class LmdbShardLimitsTest {
                 assertThat(store.engine.statistics().commits()).isZero();
                 store.update(LmdbTestStore.key("k" + bytes), LmdbTestStore.put(1 << 20));
             }
-            while (store.engine.statistics().commits() == 0) {
-                Thread.onSpinWait();
-            }
+            Await.until("the shard commits", () -> store.engine.statistics().commits() > 0);
         }
     }
 }

@@ -3,6 +3,7 @@ package coterie.storage.lmdb;
 import org.junit.jupiter.api.parallel.Isolated;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.ring.await.Await;
 import coterie.storage.RecordLookup;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.core.EngineInternals;
@@ -81,16 +82,14 @@ final class LogLimitsTest {
     void writesBlockWhenUnflushedBytesReachTwiceTheMemtableLimit() throws Exception {
         CountDownLatch flushLatch = new CountDownLatch(1);
         try (LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, new Random(1))) {
-            store.shard.threads().runOnCommitThread(() -> await(flushLatch));
+            store.shard.threads().runOnCommitThread(() -> Await.latch(flushLatch));
             List<CompletableFuture<UpdateOutcome>> outcomes = new ArrayList<>();
             for (int i = 0; !isWaitingForLmdb(); i++) {
                 CompletableFuture<UpdateOutcome> outcome =
                         store.updateAsync(
                                 LmdbTestStore.key("k" + i), LmdbTestStore.put(VALUE_BYTES));
                 outcomes.add(outcome);
-                while (!outcome.isDone() && !isWaitingForLmdb()) {
-                    Thread.onSpinWait();
-                }
+                Await.until("the write ends or waits", () -> outcome.isDone() || isWaitingForLmdb());
             }
             long groupBytes = VALUE_BYTES + 1_000;
             assertThat(EngineInternals.unflushedBytes(store.engine))
@@ -115,7 +114,7 @@ final class LogLimitsTest {
         StorageSettings settings = SETTINGS.withMemtableBytes(2 * LogDirectory.SEGMENT_BYTES);
         try (LmdbTestStore store =
                 new LmdbTestStore(directory.resolve("shard"), settings, new Random(1))) {
-            store.shard.threads().runOnCommitThread(() -> await(flushLatch));
+            store.shard.threads().runOnCommitThread(() -> Await.latch(flushLatch));
             long targetBytes =
                     minBytesBeforeWritesBlock(settings.memtableBytes()) - 3 * VALUE_BYTES;
             while (EngineInternals.unflushedBytes(store.engine) < targetBytes) {
@@ -142,14 +141,6 @@ final class LogLimitsTest {
             for (Path file : files.toList()) {
                 Files.copy(file, to.resolve(file.getFileName()));
             }
-        }
-    }
-
-    private static void await(CountDownLatch latch) {
-        try {
-            latch.await();
-        } catch (InterruptedException e) {
-            throw new IllegalStateException(e);
         }
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
+import coterie.ring.await.Await;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.RecordLookup;
 import coterie.storage.RegisterRow;
@@ -29,7 +30,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -303,6 +303,6 @@ final class LogReplayTest {
                 PartitionId.of(0),
                 put,
                 RegisterUpdateListener.of(before::complete, () -> before.cancel(false)));
-        return before.orTimeout(20, TimeUnit.SECONDS).join();
+        return Await.result(before);
     }
 }

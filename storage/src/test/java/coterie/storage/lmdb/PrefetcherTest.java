@@ -2,6 +2,7 @@ package coterie.storage.lmdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.ring.await.Await;
 import coterie.storage.ShardTable;
 import coterie.storage.core.SortedTables;
 import coterie.storage.core.SortedTables.Reader;
@@ -17,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -62,7 +62,7 @@ class PrefetcherTest {
 
     private void runTasks(int count) throws InterruptedException {
         for (int i = 0; i < count; i++) {
-            mailbox.poll(10, TimeUnit.SECONDS).run();
+            Await.next(mailbox).run();
         }
     }
 
@@ -92,7 +92,7 @@ class PrefetcherTest {
                 assertThat(
                                 CompletableFuture.supplyAsync(
                                         () -> tables.usage(Reader.MAILBOX).records()))
-                        .succeedsWithin(10, TimeUnit.SECONDS)
+                        .succeedsWithin(Await.LIMIT)
                         .isEqualTo(1L));
     }
 

@@ -8,6 +8,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
+import coterie.ring.await.Await;
 import coterie.storage.DropRecord;
 import coterie.storage.ExpectedVersion;
 import coterie.storage.Listing;
@@ -91,9 +92,7 @@ final class SampleDirectory {
     private static <T> @Nullable T await(Engine engine, Consumer<Consumer<T>> request) {
         CompletableFuture<T> result = new CompletableFuture<>();
         request.accept(result::complete);
-        while (!result.isDone() && !engine.isStopped()) {
-            Thread.onSpinWait();
-        }
+        Await.until("the shard responds or stops", () -> result.isDone() || engine.isStopped());
         return result.getNow(null);
     }
 
@@ -231,9 +230,9 @@ final class SampleDirectory {
 
     void flush() {
         for (Engine engine : engines) {
-            while (!engine.ensureFlushed(engine.lastCommitNumber()) && !engine.isStopped()) {
-                Thread.onSpinWait();
-            }
+            Await.until(
+                    "the shard flushes or stops",
+                    () -> engine.ensureFlushed(engine.lastCommitNumber()) || engine.isStopped());
         }
     }
 

@@ -9,6 +9,7 @@ import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
+import coterie.ring.await.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -16,7 +17,6 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -149,7 +149,7 @@ class LockCommandTest {
         long lastPid = Long.parseLong(Files.readString(file()).strip());
         ProcessHandle.of(lastPid)
                 .ifPresent(
-                        sleep -> assertThat(sleep.onExit()).succeedsWithin(Duration.ofSeconds(20)));
+                        sleep -> assertThat(sleep.onExit()).succeedsWithin(Await.LIMIT));
     }
 
     @Test

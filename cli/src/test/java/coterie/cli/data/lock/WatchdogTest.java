@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
@@ -12,7 +11,6 @@ import org.junit.jupiter.api.condition.OS;
  * The {@code coterie lock} process can be killed or suspended before it has sent its command's
  * process id to the watchdog.
  */
-@Timeout(30)
 @EnabledOnOs(OS.LINUX)
 class WatchdogTest {
 

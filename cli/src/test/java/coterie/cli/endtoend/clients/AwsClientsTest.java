@@ -33,7 +33,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
@@ -63,7 +62,6 @@ import software.amazon.awssdk.services.dynamodb.model.UpdateItemRequest;
  * Amazon's own clients against three nodes, with and without access tokens, and with no retries.
  */
 @Tag("ci")
-@Timeout(120)
 @ParameterizedClass
 @ValueSource(booleans = {false, true})
 class AwsClientsTest {

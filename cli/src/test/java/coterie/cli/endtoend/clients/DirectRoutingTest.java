@@ -13,6 +13,7 @@ import coterie.client.Options;
 import coterie.client.Request;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
+import coterie.ring.await.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,7 +69,7 @@ class DirectRoutingTest {
         try (EmbeddedCluster cluster = new EmbeddedCluster(directory, 6, new SettingSources());
                 Coterie rotating = cluster.client();
                 Coterie direct =
-                        Coterie.builder(cluster.url(0)).attempts(12).directRouting().build()) {
+                        Coterie.builder(cluster.url(0)).timeout(Await.LIMIT).attempts(12).directRouting().build()) {
             cluster.awaitClusterId().awaitSafe();
             assertThat(forwardedShare(cluster, rotating, 20)).isGreaterThan(0.25);
             // A stalled machine makes nodes and the client divert writes, so any one round may
@@ -105,7 +106,7 @@ class DirectRoutingTest {
     void aClientWithUrlsOfTwoRegionsUsesOnlyTheMembersOfTheFirst() throws Exception {
         try (EmbeddedCluster cluster = new EmbeddedCluster(directory, 3, 2, new SettingSources());
                 Coterie client =
-                        Coterie.builder(cluster.url(3), cluster.url(0)).directRouting().build()) {
+                        Coterie.builder(cluster.url(3), cluster.url(0)).timeout(Await.LIMIT).directRouting().build()) {
             List<String> used = new ArrayList<>();
             await(
                     "three members are used",
@@ -131,7 +132,7 @@ class DirectRoutingTest {
                         new EmbeddedCluster(
                                 directory, 6, new SettingSources().flag(Setting.PARTITIONS, "64"));
                 Coterie rotating = cluster.client();
-                Coterie direct = Coterie.builder(cluster.url(0)).directRouting().build()) {
+                Coterie direct = Coterie.builder(cluster.url(0)).timeout(Await.LIMIT).directRouting().build()) {
             cluster.awaitClusterId().awaitSafe();
             for (int round = 0; round < 6; round++) {
                 for (Coterie client :

@@ -15,12 +15,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients that openapi-generator makes from the document that a node serves. */
 @Tag("ci")
-@Timeout(180)
 class GeneratedClientsTest {
 
     private static final Path ROOT =

@@ -20,12 +20,10 @@ import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that neither disk syncs nor log output block an event loop. */
 @Tag("ci")
-@Timeout(120)
 class BlockingCallsTest {
 
     /** Enough requests for their debug log lines to fill a pipe several times. */

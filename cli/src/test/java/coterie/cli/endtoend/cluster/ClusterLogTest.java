@@ -17,11 +17,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("ci")
-@Timeout(180)
 class ClusterLogTest {
 
     @TempDir private Path directory;

@@ -10,6 +10,7 @@ import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.config.SettingSources;
 import coterie.replication.repair.CorruptShardRule;
+import coterie.ring.ports.TestPorts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -21,12 +22,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The cases in which a node cannot simply refill what is corrupt, and their remedies. */
 @Tag("ci")
-@Timeout(180)
 class CorruptFilesTest {
 
     private static final String GARBAGE = "garbage ".repeat(2_048);
@@ -62,7 +61,7 @@ class CorruptFilesTest {
                             directory,
                             "dev",
                             "--nodes=1",
-                            "--http-port=0",
+                            "--http-port=" + TestPorts.next(3).getFirst(),
                             "--data=" + directory)) {
                 assertThat(dev.exitStatus()).isEqualTo(1);
                 assertThat(dev.stderr())

@@ -26,13 +26,11 @@ import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Damages the files of one node of three, and checks that it heals without harm to anyone. */
-@Timeout(180)
 class DamagedDiskTest {
 
     private static final int VICTIM = 2;

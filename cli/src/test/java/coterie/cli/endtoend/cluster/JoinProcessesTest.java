@@ -13,11 +13,9 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes that join a running cluster, each in a process of its own. */
-@Timeout(180)
 @Tag("ci")
 class JoinProcessesTest {
 

@@ -11,11 +11,9 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the replication of cluster metadata between node processes. */
-@Timeout(180)
 @Tag("ci")
 class MetadataLogProcessesTest {
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.testkit.NodeUnderTest;
+import coterie.ring.await.Await;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -25,14 +26,12 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests node processes that are killed, stopped gracefully, or started with an unusable directory
  * or port.
  */
-@Timeout(180)
 class NodeProcessLifecycleTest {
 
     private static final int WRITERS = 4;
@@ -122,9 +121,16 @@ class NodeProcessLifecycleTest {
                     written.release();
                 }
             } catch (UnreachableException e) {
-                // The node is dead at this moment; its client tries the next key.
-                Thread.onSpinWait();
+                Await.until("the node listens again", () -> shouldStop.get() || responds(client));
             }
+        }
+    }
+
+    private static boolean responds(ApiClient client) {
+        try {
+            return client.get("/health/live").status() == 200;
+        } catch (UnreachableException e) {
+            return false;
         }
     }
 
@@ -141,9 +147,7 @@ class NodeProcessLifecycleTest {
             ApiClient client = new ApiClient("http://127.0.0.1:" + ports.getFirst());
             assertThat(client.get("/health/ready").status()).isEqualTo(200);
             node.terminate();
-            while (client.get("/health/ready").status() == 200) {
-                Thread.onSpinWait();
-            }
+            Await.until("the node drains", () -> client.get("/health/ready").status() != 200);
             ApiClient.ApiResponse rejected = client.get("/v1/kv/b/k");
             assertThat(rejected.status()).isEqualTo(503);
             assertThat(new String(rejected.body(), StandardCharsets.UTF_8))
@@ -168,7 +172,7 @@ class NodeProcessLifecycleTest {
     private static Socket connect(NodeUnderTest node, int port) throws Exception {
         assertThat(node.nextLine()).startsWith("ready ");
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.setSoTimeout(60_000);
+        socket.setSoTimeout(Await.LIMIT_MILLIS);
         return socket;
     }
 

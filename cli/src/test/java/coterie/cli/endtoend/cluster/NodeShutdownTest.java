@@ -12,6 +12,7 @@ import coterie.replication.api.PutRequest;
 import coterie.replication.api.WriteOutcome;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.ring.await.Await;
 import coterie.server.HostContext;
 import coterie.server.LocalCluster;
 import coterie.storage.version.Content;
@@ -27,22 +28,19 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests the shutdown of embedded nodes, many of which may be started and stopped in one process.
  */
-@Timeout(60)
 @Tag("ci")
 final class NodeShutdownTest {
 
     private static final Key KEY = Key.of("b", new byte[] {'k'});
     private static final String PATH = "/v1/kv/b/k";
-    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
+    private static final long TIMEOUT_NANOS = Await.LIMIT.toNanos();
 
     /** Exceeds the socket buffers between a node and its client. */
     private static final int LARGE_VALUE_BYTES = 20 << 20;
@@ -95,9 +93,7 @@ final class NodeShutdownTest {
                         return null;
                     });
             var _ = Thread.ofVirtual().start(stopping);
-            while (status(port, "/health/ready").endsWith("200")) {
-                Thread.onSpinWait();
-            }
+            Await.until("the node drains", () -> !status(port, "/health/ready").endsWith("200"));
             // Shutdown does not proceed while the response is still being sent.
             for (int i = 0; i < 100; i++) {
                 assertThat(status(port, "/health/ready")).isEqualTo("HTTP/1.1 503");
@@ -129,7 +125,7 @@ final class NodeShutdownTest {
                         _ -> {
                             throw shardError;
                         });
-        assertThat(fatalErrors.poll(TIMEOUT_NANOS, TimeUnit.NANOSECONDS)).isSameAs(shardError);
+        assertThat(Await.next(fatalErrors)).isSameAs(shardError);
         cluster.stop();
     }
 
@@ -159,9 +155,11 @@ final class NodeShutdownTest {
     }
 
     private static void awaitGarbageCollected(WeakReference<Object> node) {
-        for (int collections = 0; node.get() != null && collections < 100; collections++) {
-            System.gc();
-        }
-        assertThat(node.get()).isNull();
+        Await.until(
+                "the node is garbage-collected",
+                () -> {
+                    System.gc();
+                    return node.get() == null;
+                });
     }
 }

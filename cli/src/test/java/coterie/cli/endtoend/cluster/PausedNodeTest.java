@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -18,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
  * write that was forwarded to that node would fail regardless of its timeout, so the test needs no
  * timing assertions. The simulator's tests check the latency in virtual time.
  */
-@Timeout(600)
 @Tag("ci")
 class PausedNodeTest {
 

@@ -23,12 +23,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The API and the commands on two regions: n1 to n3 in home, and n4 to n6 in east. */
 @Tag("ci")
-@Timeout(180)
 class RegionsApiTest {
     private static final int HOME = 0;
     private static final int EAST = 3;

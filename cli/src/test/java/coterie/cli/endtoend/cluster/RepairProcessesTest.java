@@ -17,13 +17,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests that replicas in real processes converge after crashes, network partitions and disk loss.
  */
-@Timeout(600)
 @Tag("ci")
 class RepairProcessesTest {
 

@@ -17,11 +17,9 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs ring change commands to completion on five nodes that use real sockets. */
-@Timeout(300)
 @Tag("ci")
 class RingChangesEndToEndTest {
 

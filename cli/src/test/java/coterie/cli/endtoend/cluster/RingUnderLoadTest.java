@@ -11,14 +11,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Changes the ring of node processes while clients continuously read and write with strict quorums
  * (N = 3, W = 2, R = 2).
  */
-@Timeout(1_200)
 @Tag("ci")
 class RingUnderLoadTest {
 

@@ -18,14 +18,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests strong keys, transactions and locks on node processes that are killed, paused and
  * partitioned.
  */
-@Timeout(600)
 @Tag("ci")
 class StrongKeyProcessesTest {
 

@@ -14,6 +14,7 @@ import coterie.client.RangePage;
 import coterie.client.Versioned;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
+import coterie.ring.await.Await;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,11 +24,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Collections on real nodes, through the Java client and the commands. */
-@Timeout(120)
 @Tag("ci")
 class CollectionsEndToEndTest {
 
@@ -157,7 +156,7 @@ class CollectionsEndToEndTest {
         try (EmbeddedCluster cluster =
                 new EmbeddedCluster(
                         dir, 1, new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
-            ApiClient api = new ApiClient(Coterie.builder(cluster.url(0)).attempts(1).build());
+            ApiClient api = new ApiClient(Coterie.builder(cluster.url(0)).timeout(Await.LIMIT).attempts(1).build());
             for (String[] request : requests) {
                 var response =
                         api.request(

@@ -15,6 +15,7 @@ import coterie.client.Codec;
 import coterie.client.Coterie;
 import coterie.client.Versioned;
 import coterie.config.SettingSources;
+import coterie.ring.await.Await;
 import coterie.verify.Canary;
 import coterie.verify.VerificationResults;
 import java.nio.file.Path;
@@ -23,7 +24,6 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -89,7 +89,7 @@ public class FeedEndToEndTest {
                                                                 UTF_8)
                                                         .contains("coterie_http_watchers 1")));
                 var _ = next == null ? bucket.delete(current) : bucket.put(current, next);
-                current = watch.get(20, TimeUnit.SECONDS);
+                current = Await.result(watch);
                 assertThat(current.value()).isEqualTo(Optional.ofNullable(next));
             }
             assertThat(bucket.changes(first.cursor(), LONG_POLL).events()).contains(current);
@@ -156,7 +156,7 @@ public class FeedEndToEndTest {
                         .request("POST", "/v1/anti-entropy", Map.of(), null)
                         .requireSuccess();
             }
-            VerificationResults results = canary.runFinalChecks(Duration.ofSeconds(60));
+            VerificationResults results = canary.runFinalChecks(Await.LIMIT);
             assertThat(results.hasPassed()).as("%s", results.reportLines()).isTrue();
             assertThat(results.reportLines()).anyMatch(line -> line.contains("change feed"));
         }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
+import coterie.ring.await.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -67,7 +68,7 @@ class LargeRecordsTest {
             node.resume();
             List<String> statuses = new ArrayList<>();
             for (Socket reader : readers) {
-                reader.setSoTimeout(60_000);
+                reader.setSoTimeout(Await.LIMIT_MILLIS);
                 byte[] status = reader.getInputStream().readNBytes(STATUS_LINE.length());
                 statuses.add(new String(status, US_ASCII));
             }

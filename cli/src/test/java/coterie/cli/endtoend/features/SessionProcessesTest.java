@@ -13,14 +13,12 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests sessions whose requests go to random node processes. Hints are disabled, so that a replica
  * that misses a write stays stale.
  */
-@Timeout(300)
 @Tag("ci")
 class SessionProcessesTest {
 

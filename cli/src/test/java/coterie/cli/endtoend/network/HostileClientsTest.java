@@ -11,6 +11,7 @@ import coterie.cli.monitor.MetricsScrape;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.replication.transport.TestCertificateAuthority;
+import coterie.ring.ports.TestPorts;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -161,7 +162,7 @@ class HostileClientsTest {
                 new Socket(
                         InetAddress.getLoopbackAddress(),
                         port,
-                        InetAddress.ofLiteral("127.0.0.2"),
+                        TestPorts.loopback(2),
                         0);
         socket.setSoLinger(true, 0);
         socket.setTcpNoDelay(true);

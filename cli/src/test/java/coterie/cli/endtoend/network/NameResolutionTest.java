@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.NodeUnderTest;
+import coterie.ring.await.Await;
+import coterie.ring.ports.TestPorts;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -16,17 +18,16 @@ import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A node whose peer has a host name. The node's resolver is a hosts file that the test controls.
  */
 @Tag("ci")
-@Timeout(value = 90, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class NameResolutionTest {
 
     private final List<Integer> ports = NodeUnderTest.freePorts(3);
@@ -68,7 +69,9 @@ class NameResolutionTest {
 
         // Opening the named pipe blocks until the node starts a name lookup. That lookup then hangs
         // until the pipe is closed.
-        try (OutputStream _ = Files.newOutputStream(hosts)) {
+        FutureTask<OutputStream> opening = new FutureTask<>(() -> Files.newOutputStream(hosts));
+        Thread.ofPlatform().daemon().start(opening);
+        try (OutputStream _ = Await.result(opening)) {
             assertThat(api.get("/health/live").status()).isEqualTo(200);
             assertThat(api.get("/v1/node").status()).isEqualTo(200);
         }
@@ -79,7 +82,9 @@ class NameResolutionTest {
         try (ServerSocket peer =
                         new ServerSocket(ports.get(2), 1, InetAddress.getLoopbackAddress());
                 ServerSocket moved = new ServerSocket()) {
-            moved.bind(new InetSocketAddress("127.0.0.2", ports.get(2)));
+            moved.bind(new InetSocketAddress(TestPorts.loopback(2), ports.get(2)));
+            moved.setSoTimeout(Await.LIMIT_MILLIS);
+            peer.setSoTimeout(Await.LIMIT_MILLIS);
             start();
             try (Socket _ = peer.accept()) {
                 setPeerAddress("127.0.0.2");

@@ -18,6 +18,7 @@ import coterie.config.Settings;
 import coterie.replication.transport.PeerAuthenticator;
 import coterie.replication.transport.TestCertificateAuthority;
 import coterie.ring.NodeId;
+import coterie.ring.await.Await;
 import coterie.security.CertificateReloader;
 import coterie.security.Certificates;
 import io.netty.pkitesting.X509Bundle;
@@ -31,7 +32,6 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.Certificate;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -146,7 +146,7 @@ class TlsTest {
             assertThat(cluster.run(2, "token", "list", ca, root).assertSuccess())
                     .contains("shop  certificate  write:carts");
             Coterie client =
-                    Coterie.builder(cluster.url(2))
+                    Coterie.builder(cluster.url(2)).timeout(Await.LIMIT)
                             .trust(directory.resolve("ca.pem"))
                             .token(token)
                             .build();
@@ -170,7 +170,7 @@ class TlsTest {
                 cluster.run(0, "token", "create", "app", "--role=read:carts", ca, root)
                         .assertSuccess();
         try (Coterie client =
-                Coterie.builder(cluster.url(0))
+                Coterie.builder(cluster.url(0)).timeout(Await.LIMIT)
                         .trust(directory.resolve("ca.pem"))
                         .token(token)
                         .directRouting()
@@ -201,7 +201,7 @@ class TlsTest {
         try (HttpClient http = HttpClient.newBuilder().sslContext(clientContext()).build()) {
             HttpRequest.Builder request =
                     HttpRequest.newBuilder(URI.create(url + "/v1/kv/b/large"))
-                            .timeout(Duration.ofSeconds(30))
+                            .timeout(Await.LIMIT)
                             .header("Authorization", "Bearer " + token);
             for (int bytes : List.of(1 << 20, 2 << 20)) {
                 assertThat(
