@@ -161,7 +161,8 @@ final class FullDiskTest {
         }
         useUpFreeSpace(fillerFile);
         EngineInternals.requestFlush(store.engine);
-        Await.until("the flush is blocked", () -> EngineInternals.isFlushBlockedByFullDisk(store.engine));
+        var engine = store.engine;
+        Await.until("the flush is blocked", () -> EngineInternals.isFlushBlockedByFullDisk(engine));
         assertThat(store.update(LmdbTestStore.key("more"), LmdbTestStore.put(10_000)))
                 .isEqualTo(FULL);
         for (int i = 0; i < 20; i++) {
