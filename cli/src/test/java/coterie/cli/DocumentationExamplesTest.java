@@ -177,7 +177,7 @@ class DocumentationExamplesTest {
         Files.setPosixFilePermissions(
                 dir.resolve("coterie"), PosixFilePermissions.fromString("rwx------"));
         // The launcher splits its options at spaces, which the archive's original path may contain.
-        Files.copy(ArchivedClasses.ARCHIVE, dir.resolve("node.jsa"));
+        Files.createSymbolicLink(dir.resolve("node.jsa"), ArchivedClasses.ARCHIVE);
         Files.createDirectory(dir.resolve("samples"));
         Files.copy(ROOT.resolve(CITIES), dir.resolve(CITIES));
         List<Integer> ports = NodeUnderTest.freePorts(7);

@@ -1,5 +1,6 @@
 package coterie.cli.testkit;
 
+import coterie.ring.await.Await;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -19,12 +20,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Creates an AppCDS archive of the classes that a node loads, as the launcher does. Tests start
- * hundreds of processes, and the archive cuts each start-up time by a third.
+ * Creates an AppCDS archive of the classes that a node loads, as the launcher does. The CI tier starts hundreds of processes, and the archive cuts each start-up time by a third. The default tier starts too few for it to pay off. Processes also run without it.
  */
 public final class ArchivedClasses {
 
-    private static final Path DIRECTORY = Path.of("target", "archived-classes").toAbsolutePath();
+    private static final boolean IS_ENABLED = Boolean.getBoolean("tests.class.archive");
+private static final Path DIRECTORY = Path.of("target", "archived-classes").toAbsolutePath();
 
     private static final List<Path> CLASS_PATH_ENTRIES =
             Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, 0))
@@ -33,7 +34,7 @@ public final class ArchivedClasses {
 
     public static final String CLASS_PATH =
             CLASS_PATH_ENTRIES.stream()
-                    .map(entry -> jar(entry).toString())
+                    .map(entry -> (IS_ENABLED ? jar(entry) : entry).toString())
                     .collect(Collectors.joining(File.pathSeparator));
 
     /** The archive file. A JVM with a different class path or garbage collector ignores it. */
@@ -41,7 +42,7 @@ public final class ArchivedClasses {
 
     static {
         try {
-            createIfOutdated();
+            if (IS_ENABLED) { createIfOutdated(); }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -51,7 +52,7 @@ public final class ArchivedClasses {
 
     /** The command line of a JVM that starts quickly, up to the main class. */
     public static List<String> javaCommand() {
-        return javaCommand("-XX:SharedArchiveFile=" + ARCHIVE);
+        return javaCommand(IS_ENABLED ? "-XX:SharedArchiveFile=" + ARCHIVE : "-Xshare:auto");
     }
 
     private static List<String> javaCommand(String archiveFlag) {
@@ -64,6 +65,10 @@ public final class ArchivedClasses {
                 "-Xmx256m",
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
+// Much of the start-up code would be compiled, and never run again.
+"-XX:CompileThresholdScaling=4",
+// Only Linux has the second flag.
+"-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages",
                 "-Xlog:disable",
                 "-Xlog:all=error,cds*=off,aot*=off:stderr",
                 archiveFlag,
@@ -127,8 +132,10 @@ public final class ArchivedClasses {
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile())
                         .start();
-        training.onExit().completeOnTimeout(training, 2, TimeUnit.MINUTES).join();
-        training.destroyForcibly();
-        assertThat(ARCHIVE).as(Files.readString(log)).exists();
+        training.onExit().completeOnTimeout(training, Await.LIMIT_MILLIS, TimeUnit.MILLISECONDS).join();
+if (training.destroyForcibly().onExit().join().exitValue() != 0) {
+Files.deleteIfExists(ARCHIVE);
+System.out.println("Continuing without a class archive; see " + log);
+}
     }
 }
