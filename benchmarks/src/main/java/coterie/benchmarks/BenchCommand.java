@@ -125,6 +125,12 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
             description = "The base name of the files in --output. Default: ${DEFAULT-VALUE}.")
     private String name = "load";
 
+    @Option(
+            names = "--requests",
+            hidden = true,
+            description = "End a run early once each client has sent this many requests.")
+    private long requestsPerClient = Long.MAX_VALUE;
+
     @Mixin private final TableOptions tables = new TableOptions();
 
     @Option(
@@ -196,7 +202,7 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
                                 bareServer.allNodes(),
                                 newContexts(plan)));
             }
-            return bench.measure(trials);
+            return bench.measure(trials, requestsPerClient);
         }
     }
 

@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import coterie.benchmarks.load.ClassPathLauncher;
 import coterie.benchmarks.load.FakeCluster;
+import coterie.benchmarks.load.ProcessCluster;
 import coterie.cli.command.Subcommand;
+import coterie.ring.await.Await;
+import coterie.ring.ports.TestPorts;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -26,10 +30,14 @@ import picocli.CommandLine;
 @Tag("ci")
 class BenchCommandTest {
     private static final int KEYS = 50;
+    private static final int CLIENTS = 4;
+    private static final int REQUESTS_PER_CLIENT = 50;
+    private static final int REQUESTS = CLIENTS * REQUESTS_PER_CLIENT;
 
     private final FakeCluster cluster = new FakeCluster();
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
+    private String urls = cluster.url(0) + "," + cluster.url(1);
 
     @AfterEach
     void stop() {
@@ -54,7 +62,8 @@ class BenchCommandTest {
         assertThat(run.at("/bytesRead").longValue())
                 .isEqualTo(100 * run.at("/read/operations").longValue());
         assertThat(run.at("/failures")).isEmpty();
-        assertThat(run.at("/serverMicrosPerOperation").doubleValue()).isPositive();
+        // So short a run may take less than one tick of the CPU clock.
+        assertThat(run.at("/serverMicrosPerOperation").isNumber()).isTrue();
         assertThat(cluster.writes()).allMatch(write -> "2".equals(write.w()));
     }
 
@@ -94,30 +103,51 @@ class BenchCommandTest {
     }
 
     @Test
-    void runCountsEveryKindOfFailureAndContinues() throws IOException {
+    void runCountsFailuresByKindAndContinues() throws IOException {
         bench("--mix", "C");
         cluster.injectFault(FakeCluster.Fault.ERROR_RESPONSE);
         cluster.injectFault(FakeCluster.Fault.ERROR_RESPONSE);
         cluster.injectFault(FakeCluster.Fault.DISCONNECT);
-        cluster.injectFault(FakeCluster.Fault.NO_RESPONSE);
         cluster.injectFault(FakeCluster.Fault.MALFORMED_RESPONSE);
-        // A pause of this JVM must not use up the run, or turn another fault into a timeout.
-        JsonNode run =
-                bench("--mix=C", "--no-load", "--seconds=4", "--patience-ms=4000", "--rate=200")
-                        .at("/runs/0");
+        JsonNode run = bench("--mix=C", "--no-load").at("/runs/0");
         assertThat(run.at("/failures/503 quorum-not-met").intValue()).isEqualTo(2);
         assertThat(run.at("/failures/disconnected").intValue()).isEqualTo(1);
-        assertThat(run.at("/failures/no answer").intValue()).isEqualTo(1);
         assertThat(run.at("/failures/malformed answer").intValue()).isEqualTo(1);
-        assertThat(run.at("/read/operations").longValue()).isPositive();
+        assertThat(run.at("/read/operations").longValue()).isEqualTo(REQUESTS - 4);
+    }
+
+    @Test
+    void runCountsTimeoutsAndContinues() throws IOException {
+        cluster.injectFault(FakeCluster.Fault.NO_RESPONSE);
+        cluster.injectFault(FakeCluster.Fault.NO_RESPONSE);
+
+        JsonNode document = bench("--no-load", "--clients=1", "--requests=2", "--patience-ms=1");
+
+        assertThat(document.at("/runs/0/failures/no answer").intValue()).isEqualTo(2);
+    }
+
+    @Test
+    void realNodesServeEveryRequest() throws Exception {
+        int port = TestPorts.next(3).getFirst();
+        try (ProcessCluster nodes = new ProcessCluster(ClassPathLauncher.command())) {
+            nodes.startDev(3, port, List.of(), List.of());
+            urls = "http://127.0.0.1:" + port;
+
+            JsonNode run = bench("--mix=A").at("/runs/0");
+
+            assertThat(run.at("/failures")).isEmpty();
+            assertThat(run.at("/write/operations").intValue())
+                    .isPositive()
+                    .isEqualTo(REQUESTS - run.at("/read/operations").intValue());
+        }
     }
 
     @Test
     void preloadRetriesFailedRequests() throws IOException {
-        for (FakeCluster.Fault fault : FakeCluster.Fault.values()) {
-            cluster.injectFault(fault);
-        }
-        bench("--mix", "C", "--patience-ms", "200");
+        cluster.injectFault(FakeCluster.Fault.ERROR_RESPONSE);
+        cluster.injectFault(FakeCluster.Fault.DISCONNECT);
+        cluster.injectFault(FakeCluster.Fault.MALFORMED_RESPONSE);
+        bench("--mix", "C");
         assertThat(cluster.keyCount()).isEqualTo(KEYS);
     }
 
@@ -130,7 +160,7 @@ class BenchCommandTest {
 
     @Test
     void fixedRateRunSendsOnlyScheduledRequests() throws IOException {
-        JsonNode run = bench("--mix", "C", "--rate", "100").at("/runs/0");
+        JsonNode run = bench("--mix", "C", "--rate", "100", "--seconds", "0.4").at("/runs/0");
         assertThat(
                         run.at("/read/operations").longValue()
                                 + run.at("/failures/not sent in time").longValue())
@@ -144,18 +174,15 @@ class BenchCommandTest {
     @Test
     void latencyIncludesTimeQueuedBehindStalledRequest() throws IOException {
         bench("--mix", "C");
-        cluster.injectFault(FakeCluster.Fault.NO_RESPONSE);
+        cluster.injectFault(FakeCluster.Fault.DISCONNECT);
+
         JsonNode run =
-                bench(
-                                "--no-load",
-                                "--mix=C",
-                                "--rate=50",
-                                "--clients=1",
-                                "--seconds=1.5",
-                                "--patience-ms=300")
+                bench("--no-load", "--mix=C", "--rate=1000", "--clients=1", "--requests=2")
                         .at("/runs/0");
-        assertThat(run.at("/failures/no answer").intValue()).isEqualTo(1);
-        assertThat(run.at("/read/max").doubleValue()).isGreaterThan(300_000);
+
+        // The second request is due after 1 ms, but the only client backs off for 100 ms.
+        assertThat(run.at("/failures/disconnected").intValue()).isEqualTo(1);
+        assertThat(run.at("/read/max").doubleValue()).isGreaterThan(98_000);
     }
 
     @Test
@@ -226,10 +253,12 @@ class BenchCommandTest {
         List<String> arguments =
                 new ArrayList<>(
                         List.of(
-                                "--url=" + cluster.url(0) + "," + cluster.url(1),
-                                "--seconds=0.4",
+                                "--url=" + urls,
+                                "--requests=" + REQUESTS_PER_CLIENT,
+                                "--seconds=" + Await.LIMIT.toSeconds(),
+                                "--patience-ms=" + Await.LIMIT_MILLIS,
                                 "--warmup=0",
-                                "--clients=4",
+                                "--clients=" + CLIENTS,
                                 "--keys=" + KEYS,
                                 "--value-bytes=100",
                                 "--format=json"));

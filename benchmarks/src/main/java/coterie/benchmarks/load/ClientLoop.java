@@ -78,7 +78,9 @@ final class ClientLoop implements Callable<IntervalStats> {
                 now = System.nanoTime();
                 checkBackoffsAndTimeouts(now);
             }
-            arrivals.dropDueBefore(window.endNanos(), this::onDropped);
+            if (window.hasEndedAt(now)) {
+                arrivals.dropDueBefore(window.endNanos(), this::onDropped);
+            }
             return intervalStats;
         } finally {
             clients.forEach(LoadClient::close);

@@ -66,12 +66,18 @@ public final class LoadBenchmark {
         return workload.failedKeys() == 0;
     }
 
-    /** Measures all runs of all trials, and returns the results in execution order. */
-    public List<RunResult> measure(List<Trial> trials) throws InterruptedException {
+    /**
+     * Measures all runs of all trials, and returns the results in execution order.
+     *
+     * @param requestsPerClient ends a run before its duration is over
+     */
+    public List<RunResult> measure(List<Trial> trials, long requestsPerClient)
+            throws InterruptedException {
         List<RunResult> results = new ArrayList<>();
         for (int run = 1; run <= plan.runs(); run++) {
             for (Trial trial : trials) {
-                results.add(measure(trial, run));
+                progress.announceRun(trial.variant().name(), run, plan.runs());
+                results.add(loadRun(trial).measure(run, requestsPerClient));
             }
         }
         return results;

@@ -56,7 +56,12 @@ final class LoadRun {
      * @param run the run's number, which labels the result
      */
     RunResult measure(int run) throws InterruptedException {
-        return measure(run, mixedWorkloads());
+        return measure(run, Long.MAX_VALUE);
+    }
+
+    /** Like {@link #measure(int)}, but ends early once each client has sent this many requests. */
+    RunResult measure(int run, long requestsPerClient) throws InterruptedException {
+        return measure(run, mixedWorkloads(requestsPerClient));
     }
 
     /**
@@ -81,7 +86,8 @@ final class LoadRun {
         return new RunResult(
                 variant.name(),
                 run,
-                plan.duration().toNanos() / NANOS_PER_SECOND,
+                Math.clamp(System.nanoTime() - measuredFrom, 1, plan.duration().toNanos())
+                        / NANOS_PER_SECOND,
                 stats,
                 microsPerOperation(cpuUsage.servers(), stats),
                 microsPerOperation(cpuUsage.generator(), stats));
@@ -95,7 +101,7 @@ final class LoadRun {
      */
     List<OperationStats> runProfile(RateProfile profile, Duration interval)
             throws InterruptedException {
-        IntFunction<Workload> workloads = mixedWorkloads();
+        IntFunction<Workload> workloads = mixedWorkloads(Long.MAX_VALUE);
         long start = System.nanoTime() + START_DELAY_NANOS;
         MeasurementWindow window =
                 new MeasurementWindow(start, start + profile.totalDuration().toNanos());
@@ -114,13 +120,14 @@ final class LoadRun {
     }
 
     /** Maps a client's index to a workload with the variant's mix. */
-    private IntFunction<Workload> mixedWorkloads() {
+    private IntFunction<Workload> mixedWorkloads(long requestsPerClient) {
         KeyDistribution keys = variant.distribution().create(plan.keys());
         return client ->
                 new MixedWorkload(
                         variant.mix(),
                         keys,
                         plan.sharedContexts() ? contexts.shared() : contexts.forClient(client),
+                        requestsPerClient,
                         random.split());
     }
 
@@ -204,7 +211,9 @@ final class LoadRun {
             sleepUntil(window.startNanos());
             Optional<Duration> serversBefore = servers.cpuTime().totalCpuTime();
             Optional<Duration> generatorBefore = generator.totalCpuTime();
-            sleepUntil(window.endNanos());
+            threads.shutdown();
+            long remainingNanos = window.endNanos() - System.nanoTime();
+            boolean _ = threads.awaitTermination(remainingNanos, TimeUnit.NANOSECONDS);
             Optional<Duration> serverCpu =
                     difference(serversBefore, servers.cpuTime().totalCpuTime());
             Optional<Duration> generatorCpu = difference(generatorBefore, generator.totalCpuTime());

@@ -4,7 +4,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An endless random mix of reads and writes. Each write carries the client's latest context for its
+ * A random mix of reads and writes. Each write carries the client's latest context for its
  * key.
  */
 final class MixedWorkload implements Workload {
@@ -12,21 +12,27 @@ final class MixedWorkload implements Workload {
     private final KeyDistribution keyDistribution;
     private final ContextCache contexts;
     private final RandomGenerator random;
+    private long remaining;
     private @Nullable ClientOperation pendingMerge;
 
     MixedWorkload(
             Mix mix,
             KeyDistribution keyDistribution,
             ContextCache contexts,
+            long operations,
             RandomGenerator random) {
         this.mix = mix;
         this.keyDistribution = keyDistribution;
         this.contexts = contexts;
+        this.remaining = operations;
         this.random = random;
     }
 
     @Override
-    public ClientOperation next() {
+    public @Nullable ClientOperation next() {
+        if (remaining-- <= 0) {
+            return null;
+        }
         ClientOperation merge = pendingMerge;
         if (merge != null) {
             pendingMerge = null;

@@ -33,6 +33,8 @@ class ComponentsCommandTest {
                 FrameRoundTripBenchmark.class,
                 HttpRoundTripBenchmark.class
             })
+    @Tag("long")
+    @Tag("tools")
     void componentBenchmarkRuns(Class<?> benchmark) throws RunnerException {
         ChainedOptionsBuilder options =
                 new OptionsBuilder()
@@ -54,6 +56,8 @@ class ComponentsCommandTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("tools")
     void commandPrintsResultTable() {
         CommandRunner command = new CommandRunner(ComponentsCommand::new);
 

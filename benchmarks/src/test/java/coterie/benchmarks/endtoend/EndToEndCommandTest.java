@@ -17,6 +17,8 @@ class EndToEndCommandTest {
     private final CommandRunner command = new CommandRunner(EndToEndCommand::new);
 
     @Test
+    @Tag("long")
+    @Tag("tools")
     void rateCurveAndOverloadProduceTablesAndCharts(@TempDir Path directory) throws IOException {
         int status =
                 command.run(
@@ -40,6 +42,8 @@ class EndToEndCommandTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("tools")
     void warmUpAndWriteCostsAreMeasured() {
         int status =
                 command.run(
@@ -87,6 +91,8 @@ class EndToEndCommandTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("tools")
     void backupsAreMeasured() {
         String launcher = String.join(",", ClassPathLauncher.command());
         int status = command.run("--launcher=" + launcher, "--tiny", "--only=pause,backup");

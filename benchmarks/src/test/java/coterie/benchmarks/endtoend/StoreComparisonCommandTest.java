@@ -25,6 +25,8 @@ class StoreComparisonCommandTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("tools")
     void installedStoresAreComparedAndMissingStoresAreListed(@TempDir Path directory)
             throws IOException {
         int status =

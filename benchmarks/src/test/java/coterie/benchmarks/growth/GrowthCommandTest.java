@@ -17,6 +17,8 @@ class GrowthCommandTest {
     private final CommandRunner command = new CommandRunner(GrowthCommand::new);
 
     @Test
+    @Tag("long")
+    @Tag("tools")
     void siblingCountStaysConstantWhileReadsAndWritesAreMeasured(@TempDir Path directory)
             throws IOException {
         int status =

@@ -21,6 +21,8 @@ class RepairCommandTest {
     private final CommandRunner command = new CommandRunner(RepairCommand::new);
 
     @Test
+    @Tag("long")
+    @Tag("tools")
     void everyKindOfRepairIsMeasuredBetweenBaselineRuns() throws IOException {
         int status =
                 command.run(
@@ -51,6 +53,8 @@ class RepairCommandTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
+    @Tag("long")
+    @Tag("tools")
     void cpuTimeIsReportedWhenRestartedNodeIsExcluded() throws IOException {
         int status =
                 command.run(

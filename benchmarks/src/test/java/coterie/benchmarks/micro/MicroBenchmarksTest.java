@@ -13,7 +13,8 @@ import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
 /** Briefly runs every micro-benchmark, to detect when one breaks. */
-@Tag("ci")
+@Tag("long")
+@Tag("tools")
 class MicroBenchmarksTest {
     private static final int BENCHMARKS_WITH_PARAMETERS = 4 + 3 * 3 + 2 * 2 + 4 * 2 + 2 * 2 + 2;
 

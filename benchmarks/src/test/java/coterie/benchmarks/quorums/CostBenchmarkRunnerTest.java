@@ -19,6 +19,8 @@ class CostBenchmarkRunnerTest {
     private final StringWriter out = new StringWriter();
 
     @Test
+    @Tag("long")
+    @Tag("tools")
     void everyCaseOfSectionIsMeasured() throws RunnerException {
         CostBenchmarkRunner.RunSettings briefRun =
                 new CostBenchmarkRunner.RunSettings(

@@ -7,12 +7,14 @@ import coterie.replication.api.GetRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
+import coterie.ring.await.Await;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("ci")
+@Tag("long")
+@Tag("tools")
 class InProcessClientTest {
     private static final QuorumSize TWO_OF_THREE = new QuorumSize(3, 2);
     private static final QuorumSize THREE_OF_THREE = new QuorumSize(3, 3);
@@ -64,7 +66,7 @@ class InProcessClientTest {
                                 quorumSize.n(),
                                 new ReplicaCount.Exactly(2),
                                 Quorum.Kind.SLOPPY,
-                                2_000_000_000L),
+                                Await.LIMIT.toNanos()),
                         read::complete);
         return (ReadOutcome.Read) read.get();
     }

@@ -20,7 +20,8 @@ class QuorumsCommandTest {
     private final CommandRunner command = new CommandRunner(QuorumsCommand::new);
 
     @Test
-    @Tag("ci")
+    @Tag("long")
+    @Tag("tools")
     void aForkMeasuresEveryWorkloadAndOverlappingQuorumsAreNeverStale(@TempDir Path directory)
             throws IOException {
         String options =

@@ -13,6 +13,8 @@ class StalenessResultTest {
     private static final int TRIALS = 30;
 
     @Test
+    @Tag("long")
+    @Tag("tools")
     void allTrialsAreCountedAndOverlappingQuorumsAreNeverStale() throws Exception {
         QuorumSetting partial = new QuorumSetting(3, 1, 1);
         QuorumSetting overlapping = new QuorumSetting(3, 2, 2);

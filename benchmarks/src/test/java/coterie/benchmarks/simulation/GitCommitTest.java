@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,7 @@ class GitCommitTest {
     }
 
     @Test
+    @Tag("ci")
     void sourceChangeMakesCommitDirtyButDocumentationChangeDoesNot() throws Exception {
         Path sources = Files.createDirectories(dir.resolve("src"));
         Path source = sources.resolve("A.java");
