@@ -3,6 +3,7 @@ package coterie.cli.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -123,6 +124,7 @@ class ClusterSnapshotTest {
                     .isInstanceOf(FailedAttemptException.class)
                     .hasMessageContainingAll("n1", "not a complete backup");
 
+            assumeTrue(Files.exists(Path.of("/dev/full")), "this system has no /dev/full");
             Path full = directory.resolve("n2.zip");
             Files.delete(full);
             Files.createSymbolicLink(full, Path.of("/dev/full"));

@@ -3,7 +3,6 @@ package coterie.cli.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import coterie.config.InvalidSettingException;
 import java.io.IOException;
@@ -92,11 +91,10 @@ class DirectoryStoreTest extends BackupStoreContract {
     void aReadOnlyDirectoryIsRejected() throws IOException {
         Files.createDirectories(directory());
         Files.setPosixFilePermissions(directory(), PosixFilePermissions.fromString("r-x------"));
-        assumeFalse(Files.isWritable(directory()), "root can write everywhere");
 
-        assertThatIOException()
-                .isThrownBy(store::prepareForBackup)
-                .withMessageContainingAll(location, "access is denied");
+        assertThat(Unprivileged.failureOf(store::prepareForBackup))
+                .isInstanceOf(IOException.class)
+                .hasMessageContainingAll(location, "access is denied");
     }
 
     @Test

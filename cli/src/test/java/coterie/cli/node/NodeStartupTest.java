@@ -98,7 +98,8 @@ class NodeStartupTest {
                 return openFiles();
             }
         }
-        open.removeIf(file -> !file.startsWith(directory));
+        Path realDirectory = directory.toRealPath();
+        open.removeIf(file -> !file.startsWith(realDirectory));
         return open;
     }
 

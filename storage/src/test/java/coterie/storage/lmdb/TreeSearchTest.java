@@ -22,6 +22,8 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
@@ -155,6 +157,7 @@ class TreeSearchTest {
     }
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "relies on how Linux truncates a mapped file")
     void pageIsNoLongerResidentOnceItsFileHasLostIt() throws IOException {
         int page = MappedMemory.PAGE_BYTES;
         try (Arena arena = Arena.ofConfined();
