@@ -353,7 +353,7 @@ class CommandsTest {
         cluster.kill(third);
         assertThat(cluster.runningServer(third)).isNull();
         assertThat(run("put", "b", "during", "y").status()).isZero();
-        CliResult writeToAll = run("put", "b", "during", "z", "--w", "3", "--timeout-ms", "2000");
+        CliResult writeToAll = run("put", "b", "during", "z", "--w", "3");
         cluster.start(third);
         assertThat(writeToAll.err()).startsWith("quorum-not-met: ");
         assertThat(

@@ -70,7 +70,7 @@ class PlainClientTest {
     void verifyChecksPlainRequestsAndDeletesTheirKeys(@TempDir Path directory) throws Exception {
         try (EmbeddedCluster cluster = new EmbeddedCluster(directory, 3, new SettingSources())) {
             assertThat(
-                            cluster.run(0, "verify", "--plain", "--no-strong", "--duration=3s")
+                            cluster.run(0, "verify", "--plain", "--no-strong", "--checks=150", "--duration=1h")
                                     .assertSuccess())
                     .contains("ok      plain writes");
             assertThat(cluster.run(0, "keys", "coterie-verify").assertSuccess()).isEmpty();
@@ -83,10 +83,10 @@ class PlainClientTest {
                 new PartitionableCluster(directory, 1, "--partitions=8", "--upgrade.hold")
                         .startAll()) {
             CliResult plain =
-                    CliResult.run("verify", "--plain", "--duration=1s", "--url", cluster.url(0));
+                    CliResult.run("verify", "--plain", "--checks=150", "--duration=1h", "--url", cluster.url(0));
             assertThat(plain.status()).isOne();
             assertThat(plain.err()).contains("upgrade to 0.5.0 is final");
-            CliResult.run("verify", "--no-strong", "--duration=2s", "--url", cluster.url(0))
+            CliResult.run("verify", "--no-strong", "--checks=150", "--duration=1h", "--url", cluster.url(0))
                     .assertSuccess();
         }
     }

@@ -101,7 +101,7 @@ class RetriesTest {
     void requestIsRetriedOnlyWhenSafe(
             String kind, String responses, int expectedAttempts, String expectedOutcome) {
         scriptedResponses.addAll(List.of(responses.split(";", -1)));
-        Coterie client = Coterie.builder(url).attempts(2).build();
+        Coterie client = Coterie.builder(url).timeout(Duration.ofDays(1)).attempts(2).build();
         Bucket<String> bucket = client.bucket("b", Codec.TEXT, String::concat);
 
         assertThat(
@@ -123,6 +123,7 @@ class RetriesTest {
             nonListening.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             Bucket<String> bucket =
                     Coterie.builder("http://127.0.0.1:" + nonListening.getLocalPort(), url)
+                            .timeout(Duration.ofDays(1))
                             .plainRotation()
                             .attempts(1)
                             .build()
@@ -150,7 +151,8 @@ class RetriesTest {
     @Test
     void repeatedCommitKeepsUnknownOutcomeUntilItSucceeds() {
         scriptedResponses.addAll(List.of("breaks", "429 overloaded"));
-        Transaction transaction = Coterie.builder(url).attempts(1).build().transaction();
+        Transaction transaction =
+                Coterie.builder(url).timeout(Duration.ofDays(1)).attempts(1).build().transaction();
         assertThat(Stream.generate(() -> outcomeOf(transaction.commit())).limit(3))
                 .containsExactly("unknown", "unknown", "done");
     }

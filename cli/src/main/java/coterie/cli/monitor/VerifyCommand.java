@@ -94,6 +94,9 @@ public final class VerifyCommand implements Subcommand {
                     "also check requests without a context or a quorum; at most one node may be down")
     private boolean withPlain;
 
+    @Option(names = "--checks", hidden = true, description = "end the load after this many checks")
+    private long maxChecks = Long.MAX_VALUE;
+
     @Override
     public Integer call() {
         if (rate < 1 || rate > MAX_RATE) {
@@ -144,7 +147,11 @@ public final class VerifyCommand implements Subcommand {
             canary.addPlainClients(nodesOfOneRegion(api, List.of(members)));
         }
         long deadlineNanos = System.nanoTime() + duration.toNanos();
-        canary.runLoad(rate, () -> System.nanoTime() - deadlineNanos < 0);
+        canary.runLoad(
+                rate,
+                () ->
+                        System.nanoTime() - deadlineNanos < 0
+                                && canary.results().checkCount() < maxChecks);
         VerificationResults results = canary.runFinalChecks(convergenceTimeout);
         results.reportLines().forEach(System.out::println);
         return results.hasPassed() ? 0 : 1;

@@ -8,6 +8,7 @@ import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import coterie.cli.testkit.S3Settings;
+import coterie.ring.await.Await;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -67,6 +68,7 @@ class S3FaultsTest {
     @AutoClose private S3Settings settings;
     @AutoClose private BackupStore store;
     private HttpServer server;
+    private Duration timeout = Await.LIMIT;
     private Duration waited = Duration.ZERO;
     private volatile Headers lastUpload;
 
@@ -87,10 +89,17 @@ class S3FaultsTest {
         store = newStore(S3Encryption.DEFAULT);
     }
 
+    /** A request that times out without a stall is retried too, so the test still passes. */
+    private void useShortTimeout() throws IOException {
+        store.close();
+        timeout = Duration.ofSeconds(2);
+        store = newStore(S3Encryption.DEFAULT);
+    }
+
     private BackupStore newStore(S3Encryption encryption) {
         S3Retries retries =
                 new S3Retries(() -> waited.toNanos(), time -> waited = waited.plus(time));
-        return new S3Store("backups", "", Duration.ofSeconds(2), encryption, retries);
+        return new S3Store("backups", "", timeout, encryption, retries);
     }
 
     @AfterEach
@@ -198,6 +207,9 @@ class S3FaultsTest {
     @ParameterizedTest
     @EnumSource(names = {"UNAVAILABLE", "CONFLICT", "LOST_RESPONSE", "NO_CONDITIONS", "STALL"})
     void anUploadSucceedsDespiteAFault(Fault fault) throws IOException {
+        if (fault == Fault.STALL) {
+            useShortTimeout();
+        }
         uploadFaults.add(fault);
 
         put("text");
@@ -298,6 +310,7 @@ class S3FaultsTest {
     @Test
     void aDownloadIsResumedWhileItMakesProgress() throws IOException {
         objects.put(PATH, new StoredObject("abcdefghijklmnopqrstuvwxyz", ""));
+        useShortTimeout();
         downloadFaults.add(Fault.STALL);
         Stream.generate(() -> Fault.ONE_BYTE).limit(10).forEach(downloadFaults::add);
 

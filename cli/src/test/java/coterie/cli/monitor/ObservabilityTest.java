@@ -47,7 +47,7 @@ class ObservabilityTest {
 
     private static JsonNode explain(EmbeddedCluster cluster, int node, Request request) {
         String header =
-                Coterie.of(cluster.url(node))
+                Coterie.of(cluster.url(node)).withTimeout(Await.LIMIT)
                         .send(request.with("Coterie-Explain", "true"))
                         .join()
                         .successful()

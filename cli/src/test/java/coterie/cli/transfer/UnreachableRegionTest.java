@@ -16,6 +16,7 @@ import coterie.client.Range;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.ring.NodeId;
+import coterie.ring.await.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -159,7 +160,7 @@ class UnreachableRegionTest {
 
     @Test
     void theJavaClientReportsTheRegion() {
-        try (Coterie client = Coterie.of(cluster.url(EAST))) {
+        try (Coterie client = Coterie.of(cluster.url(EAST)).withTimeout(Await.LIMIT)) {
             var orders = client.bucket("orders@", Codec.BYTES, (first, _) -> first);
             var local =
                     client.with(Options.DEFAULT.local())

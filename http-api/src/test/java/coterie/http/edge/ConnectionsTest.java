@@ -6,6 +6,7 @@ import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import coterie.replication.api.PutRequest;
 import coterie.ring.Key;
+import coterie.ring.await.Await;
 import coterie.storage.version.Content;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -59,6 +60,7 @@ class ConnectionsTest {
                 selector.selectedKeys().clear();
                 client.write(buffer.hasRemaining() ? buffer : buffer.rewind());
             }
+            Await.until("the server has read", () -> api.bytesRead.sum() > 0);
         }
         assertThat(api.bytesRead.sum()).isPositive().isLessThan(2L * HttpEdge.READ_AHEAD_BYTES);
     }

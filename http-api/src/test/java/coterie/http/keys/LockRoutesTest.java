@@ -51,7 +51,7 @@ class LockRoutesTest {
 
     @Test
     void conflictOnHeldLockReportsItsOwner() {
-        acquire("{\"owner\":\"grüße\"}");
+        acquire("{\"owner\":\"grüße\",\"ttl\":\"1h\"}");
         RawClient.Response second = acquire("{\"owner\":\"b\",\"wait\":\"1ms\"}");
         assertProblem(second, 409, "locked", "lock 'backup' is held by 'grüße'");
         assertThat(second.json().get("owner").asText()).isEqualTo("grüße");
@@ -64,7 +64,7 @@ class LockRoutesTest {
 
     @Test
     void waiterAcquiresLockOnceItIsReleased() throws Exception {
-        acquire("{\"owner\":\"a\"}");
+        acquire("{\"owner\":\"a\",\"ttl\":\"1h\"}");
         try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<RawClient.Response> waiting =
                     clients.submit(() -> acquire("{\"owner\":\"b\",\"wait\":\"50s\"}"));
@@ -77,7 +77,7 @@ class LockRoutesTest {
 
     @Test
     void drainingNodeRejectsLockWaiters() throws Exception {
-        acquire("{\"owner\":\"a\"}");
+        acquire("{\"owner\":\"a\",\"ttl\":\"1h\"}");
         try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<RawClient.Response> waiting =
                     clients.submit(() -> acquire("{\"owner\":\"b\",\"wait\":\"50s\"}"));
@@ -90,7 +90,7 @@ class LockRoutesTest {
 
     @Test
     void disconnectedWaiterDoesNotAcquireLock() throws Exception {
-        acquire("{\"owner\":\"a\"}");
+        acquire("{\"owner\":\"a\",\"ttl\":\"1h\"}");
         try (RawClient client = api.client()) {
             String body = "{\"owner\":\"gone\",\"wait\":\"50s\"}";
             client.send(

@@ -204,8 +204,17 @@ class NonMemberCallTest {
         startMember(TransportFixture.LIMITS);
         assertThat(failureOf(send(new byte[1], Duration.ofMillis(20))))
                 .hasMessage(fixture.address(N1) + " did not respond within 20 ms");
-        // A response to a caller that has disconnected is discarded.
-        Await.next(receivedRequests).responder().accept(new byte[1]);
+    }
+
+    @Test
+    void responseToADisconnectedCallerIsDiscarded() throws Exception {
+        startMember(TransportFixture.LIMITS);
+        ReceivedRequest abandoned;
+        try (RawPeer caller = new RawPeer(fixture.address(N1))) {
+            caller.write(NonMemberFrame.encodeRequest(new byte[1]).getBytes());
+            abandoned = Await.next(receivedRequests);
+        }
+        abandoned.responder().accept(new byte[1]);
         Future<byte[]> call = send("second request");
         Await.next(receivedRequests).responder().accept(new byte[] {1});
         assertThat(TransportFixture.await(call)).containsExactly(1);

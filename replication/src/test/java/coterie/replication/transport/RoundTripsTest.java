@@ -68,7 +68,6 @@ class RoundTripsTest {
         public void onRejectedAsFormerMember(NodeId peer, String detail) {}
     }
 
-    /** Not a benchmark, but prints a timing that helps to diagnose slowdowns. */
     @Test
     void completesManyConcurrentSmallRoundTrips() throws Exception {
         try (TransportFixture fixture = new TransportFixture()) {
@@ -81,7 +80,6 @@ class RoundTripsTest {
             Await.latch(requester.connected);
             Await.latch(responder.connected);
 
-            long startNanos = System.nanoTime();
             n1.shards()
                     .getFirst()
                     .mailbox()
@@ -91,14 +89,7 @@ class RoundTripsTest {
                         }
                     });
             Await.latch(requester.done);
-            long elapsedNanos = System.nanoTime() - startNanos;
             TransportStatistics statistics = n1.statistics();
-            System.out.printf(
-                    "%d round trips, %d in flight: %.2f µs each, %.1f frames per write%n",
-                    ROUND_TRIP_COUNT,
-                    IN_FLIGHT,
-                    elapsedNanos / 1e3 / ROUND_TRIP_COUNT,
-                    (double) statistics.framesOut() / statistics.writes());
             assertThat(statistics.framesOut()).isEqualTo(ROUND_TRIP_COUNT);
             assertThat(statistics.droppedSends()).isZero();
         }

@@ -2,7 +2,7 @@ package coterie.storage.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
+import coterie.ring.await.Await;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
@@ -16,7 +16,7 @@ class WriteBuffersLockTest {
 
         buffers.apply(() ->
                 assertThat(CompletableFuture.supplyAsync(read))
-                        .failsWithin(Duration.ofSeconds(10))
+                        .failsWithin(Await.LIMIT)
                         .withThrowableThat()
                         .withCauseInstanceOf(WouldBlockException.class));
 

@@ -48,6 +48,7 @@ final class Watchdog implements AutoCloseable {
             """;
 
     private final Process shell;
+    private final String marker = UUID.randomUUID().toString();
 
     private Watchdog(Process shell) {
         this.shell = shell;
@@ -77,7 +78,6 @@ final class Watchdog implements AutoCloseable {
      * yet known: the shell finds it by a marker in its environment.
      */
     void armBeforeStart(ProcessBuilder command, Duration timeout) {
-        String marker = UUID.randomUUID().toString();
         command.environment().put("COTERIE_WATCHDOG", marker);
         send(timeout, " COTERIE_WATCHDOG=" + marker);
     }

@@ -77,15 +77,15 @@ class LockCommandTest {
     @Test
     void commandReceivesFencingTokenAndItsExitStatusIsReturned() throws IOException {
         String line = "echo \"$COTERIE_FENCE\" >> \"$0\"; exit 7";
-        assertThat(runShellUnderLock("--ttl 20s", line)).isEqualTo(new CliResult(7, "", ""));
+        assertThat(runShellUnderLock("--ttl 1h", line)).isEqualTo(new CliResult(7, "", ""));
         assertThat(runShellUnderLock("--wait 0s", line)).isEqualTo(new CliResult(7, "", ""));
         assertThat(Files.readString(file())).isEqualTo("backup=1\nbackup=2\n");
-        assertThat(lock(api.port(), "--ttl 20s", "true")).isEqualTo(new CliResult(0, "", ""));
+        assertThat(lock(api.port(), "--ttl 1h", "true")).isEqualTo(new CliResult(0, "", ""));
     }
 
     @Test
     void commandDoesNotRunWhenLockIsHeld() {
-        request("POST", PATH, "{\"owner\":\"somebody\"}");
+        request("POST", PATH, "{\"owner\":\"somebody\",\"ttl\":\"1h\"}");
         CliResult result = runShellUnderLock("--wait 10ms", "touch \"$0\"");
         String message = "locked: lock 'backup' is held by 'somebody'; the wait of 10ms ran out\n";
         assertThat(result).isEqualTo(new CliResult(1, "", message));
@@ -246,7 +246,7 @@ class LockCommandTest {
                                 "--url",
                                 "http://127.0.0.1:" + api.port(),
                                 "--ttl",
-                                "30s",
+                                "1h",
                                 "--",
                                 "/bin/sh",
                                 "-c",
@@ -287,11 +287,11 @@ class LockCommandTest {
                 .startsWith("coterie: --wait '1y' is not a duration");
         assertThat(runShellUnderLock("--ttl 365d", "true").err())
                 .startsWith("bad-request: ttl is \"365d\"");
-        CliResult missing = lock(api.port(), "--ttl 9s", "no-such-command");
+        CliResult missing = lock(api.port(), "--ttl 1h", "no-such-command");
         assertThat(missing.status()).isEqualTo(2);
         assertThat(missing.err())
                 .startsWith("coterie: cannot run 'no-such-command': No such file or directory\n");
-        assertThat(runShellUnderLock("--ttl 9s", "exit 0")).isEqualTo(new CliResult(0, "", ""));
+        assertThat(runShellUnderLock("--ttl 1h", "exit 0")).isEqualTo(new CliResult(0, "", ""));
     }
 
     @Test

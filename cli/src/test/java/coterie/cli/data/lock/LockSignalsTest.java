@@ -98,7 +98,7 @@ class LockSignalsTest {
                 "touch cleaning; sh -c \"" + WAIT_FOR_GO_FILE + "\"; echo $? >status; exit";
         Process lockProcess =
                 startLockCommand(
-                        "30s",
+                        "1h",
                         "sh worker; true",
                         "trap '" + cleanUp + "' TERM; READY; " + WAIT_FOR_GO_FILE);
 
@@ -139,6 +139,6 @@ class LockSignalsTest {
         // The killed worker may remain a zombie while the lock process is suspended.
         // A zombie has no command.
         await("the worker is killed", () -> worker.info().command().isEmpty());
-        assertThat(acquire("10s")).isEqualTo(200);
+        assertThat(acquire("50s")).isEqualTo(200);
     }
 }

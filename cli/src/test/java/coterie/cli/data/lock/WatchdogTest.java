@@ -36,9 +36,11 @@ class WatchdogTest {
                 Watchdog otherWatchdog = Watchdog.start()) {
             otherWatchdog.armBeforeStart(otherBuilder, Duration.ofHours(1));
             Process other = otherBuilder.start();
-            watchdog.armBeforeStart(builder, Duration.ofSeconds(2));
+            watchdog.armBeforeStart(builder, Duration.ofHours(1));
+            Process command = builder.start();
+            watchdog.armBeforeStart(builder, Duration.ofMillis(1));
 
-            assertThat(builder.start().waitFor()).isEqualTo(ENDED_BY_SIGKILL);
+            assertThat(command.waitFor()).isEqualTo(ENDED_BY_SIGKILL);
             assertThat(other.isAlive()).isTrue();
         }
     }

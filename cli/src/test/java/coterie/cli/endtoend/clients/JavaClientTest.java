@@ -195,7 +195,7 @@ class JavaClientTest {
     @Test
     void verifyPassesOnHealthyClusterAndDeletesItsKeys() {
         assertThat(
-                        cluster.run(0, "verify", "--duration", "3s")
+                        cluster.run(0, "verify", "--checks=150", "--duration=1h")
                                 .assertSuccess()
                                 .lines()
                                 .filter(line -> line.startsWith("ok ")))

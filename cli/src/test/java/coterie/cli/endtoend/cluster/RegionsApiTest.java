@@ -14,6 +14,7 @@ import coterie.client.Options;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.ring.NodeId;
+import coterie.ring.await.Await;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -108,7 +109,7 @@ class RegionsApiTest {
                                 .err()
                                 .contains("lease"));
 
-        Coterie.of(cluster.url(EAST))
+        Coterie.of(cluster.url(EAST)).withTimeout(Await.LIMIT)
                 .with(Options.DEFAULT.local())
                 .bucket("split", Codec.BYTES, (first, _) -> first)
                 .update("during", _ -> new byte[1])
@@ -170,7 +171,7 @@ class RegionsApiTest {
 
     @Test
     void verifyAndBackupsCoverBothRegions() {
-        CliResult verified = cluster.run(HOME, "verify", "--duration", "2s");
+        CliResult verified = cluster.run(HOME, "verify", "--checks=150", "--duration=1h");
         assertThat(verified.status()).as(verified.out()).isZero();
 
         cluster.run(EAST, "put", "saved", "k", "v", "--quorum", "local").assertSuccess();

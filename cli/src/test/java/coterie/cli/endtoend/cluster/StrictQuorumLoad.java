@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.PartitionableCluster;
+import coterie.ring.await.Await;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,11 +42,6 @@ final class StrictQuorumLoad implements AutoCloseable {
 
     /** The pause between a response and the client's next request. */
     private static final long PAUSE_MILLIS = 2;
-
-    private static final long REQUEST_SECONDS = 20;
-
-    /** How long to wait for the clients to finish their current requests. */
-    private static final long TIMEOUT_SECONDS = 2 * REQUEST_SECONDS;
 
     private final PartitionableCluster cluster;
     private final int keys;
@@ -132,7 +127,7 @@ final class StrictQuorumLoad implements AutoCloseable {
     /** Stops the clients after their current requests. */
     void stop() throws InterruptedException {
         scheduler.shutdown();
-        assertThat(scheduler.awaitTermination(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
+        assertThat(scheduler.awaitTermination(Await.LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     }
 
     /** Sends one request per run. Any exception stops the load. */
@@ -175,7 +170,7 @@ final class StrictQuorumLoad implements AutoCloseable {
                                         cluster.url(nodes[random.nextInt(nodes.length)])
                                                 + "/v1/kv/load/k"
                                                 + key))
-                        .timeout(Duration.ofSeconds(REQUEST_SECONDS));
+                        .timeout(Await.LIMIT);
         STRICT.forEach(request::header);
         return request;
     }

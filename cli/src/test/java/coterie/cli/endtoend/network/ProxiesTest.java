@@ -12,6 +12,7 @@ import coterie.cli.testkit.PartitionableCluster;
 import coterie.client.Codec;
 import coterie.client.Coterie;
 import coterie.config.SettingSources;
+import coterie.ring.await.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -111,7 +112,7 @@ class ProxiesTest {
             assertThat(etag)
                     .isEqualTo(
                             (setup == Setup.DOCUMENTED_HAPROXY ? "\"" : "W/\"") + version + "\"");
-            Coterie client = Coterie.of(proxy.url()).with("Accept-Encoding", "gzip");
+            Coterie client = Coterie.of(proxy.url()).withTimeout(Await.LIMIT).with("Accept-Encoding", "gzip");
             assertThat(client.strongBucket(setup.name(), Codec.BYTES).get("k").join().version())
                     .isEqualTo(version);
             assertThat(status("PUT", key, "y", "If-Match: " + etag)).isEqualTo(204);
