@@ -32,7 +32,7 @@ command -v python3 >/dev/null || install python3
 # The alert rules are checked by promtool. Its package would also start a server, so it is only unpacked.
 if ! command -v promtool >/dev/null; then
     update
-    tools=$(mktemp -d)
+    tools=$(mktemp -d -p "$work")
     (cd "$tools" && apt-get -q download prometheus && dpkg-deb -x prometheus_*.deb .)
     PATH=$PATH:$tools/usr/bin
 fi
@@ -40,7 +40,7 @@ fi
 # with the dependencies that this machine lacks.
 if ! command -v nginx >/dev/null || ! command -v haproxy >/dev/null; then
     update
-    proxies=$(mktemp -d)
+    proxies=$(mktemp -d -p "$work")
     (
         cd "$proxies"
         apt-get -s install --reinstall --no-install-recommends nginx-light nginx haproxy |
@@ -62,7 +62,7 @@ if ! command -v weed >/dev/null || ! command -v actionlint >/dev/null; then
         echo 'Install SeaweedFS (weed) and actionlint, or micromamba, with which this script installs them.' >&2
         exit 1
     }
-    conda_forge=$(mktemp -d)/env
+    conda_forge=$(mktemp -d -p "$work")/env
     micromamba create -q -y -p "$conda_forge" -c conda-forge seaweedfs actionlint
     PATH=$PATH:$conda_forge/bin
 fi
