@@ -79,8 +79,14 @@
         <jvm.access.flags>--add-opens=java.base/java.nio=ALL-UNNAMED
             --add-exports=java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED
             --sun-misc-unsafe-memory-access=allow</jvm.access.flags>
-        <tests.jvm.flags/>
-        <tests.forks>2</tests.forks>
+        <!-- Most tests end before the optimizing JIT compiler pays off. -->
+        <tests.jvm.flags>-XX:TieredStopAtLevel=1</tests.jvm.flags>
+        <!-- A module's test classes share one JVM, so that code is loaded and compiled once. -->
+        <tests.forks>1</tests.forks>
+        <tests.concurrent>true</tests.concurrent>
+        <tests.timeout>10m</tests.timeout>
+        <tests.class.archive>false</tests.class.archive>
+        <property.percent>20</property.percent>
         <!-- Whether the logs of passing tests are discarded. -->
         <tests.quiet>true</tests.quiet>
         <fuzz.inputs>2000</fuzz.inputs>
@@ -475,6 +481,9 @@
                              exits before the optimizing JIT compiler pays off. -->
                         <arg>-J-XX:TieredStopAtLevel=1</arg>
                         <arg>-J-XX:+UseSerialGC</arg>
+                        <arg>-J-Xms512m</arg>
+                        <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
+                        <arg>-J-XX:+UseTransparentHugePages</arg>
                     </compilerArgs>
                 </configuration>
             </plugin>
@@ -483,16 +492,30 @@
                 <artifactId>maven-surefire-plugin</artifactId>
                 <version>3.6.1</version>
                 <configuration>
-                    <argLine>${jvm.access.flags} -ea -Xmx1g -XX:+UseSerialGC ${tests.jvm.flags}</argLine>
+                    <!-- Only Linux has the flag for huge pages, which save a simulation about a seventh of its time. -->
+                    <argLine>${jvm.access.flags} -ea -Xms512m -Xmx2g -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m
+                        -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages ${tests.jvm.flags}</argLine>
                     <forkCount>${tests.forks}</forkCount>
                     <trimStackTrace>false</trimStackTrace>
                     <systemPropertyVariables>
                         <!-- The repository's root, for tests that read its files or start ./coterie. -->
                         <coterie.root>${maven.multiModuleProjectDirectory}</coterie.root>
-                        <coterie.fork>fork-${surefire.forkNumber}</coterie.fork>
                         <fuzz.inputs>${fuzz.inputs}</fuzz.inputs>
-                        <junit.jupiter.extensions.autodetection.enabled>${tests.quiet}</junit.jupiter.extensions.autodetection.enabled>
+                        <property.percent>${property.percent}</property.percent>
+                        <tests.class.archive>${tests.class.archive}</tests.class.archive>
+                        <tests.quiet>${tests.quiet}</tests.quiet>
                     </systemPropertyVariables>
+                    <properties>
+                        <configurationParameters>
+                            junit.jupiter.extensions.autodetection.enabled = true
+                            junit.jupiter.execution.timeout.default = ${tests.timeout}
+                            junit.jupiter.execution.parallel.enabled = ${tests.concurrent}
+                            junit.jupiter.execution.parallel.mode.classes.default = concurrent
+                            junit.jupiter.execution.parallel.config.executor-service = worker_thread_pool
+                            junit.jupiter.execution.parallel.config.strategy = fixed
+                            junit.jupiter.execution.parallel.config.fixed.parallelism = 3
+                        </configurationParameters>
+                    </properties>
                 </configuration>
             </plugin>
         </plugins>
@@ -514,6 +537,7 @@
             <id>ci</id>
             <properties>
                 <groups>ci</groups>
+                <tests.class.archive>true</tests.class.archive>
                 <excludedGroups>long</excludedGroups>
             </properties>
         </profile>
@@ -536,6 +560,12 @@
             <properties>
                 <excludedGroups/>
                 <fuzz.inputs>200000</fuzz.inputs>
+                <property.percent>100</property.percent>
+                <tests.jvm.flags/>
+                <tests.forks>2</tests.forks>
+                <tests.concurrent>false</tests.concurrent>
+                <tests.timeout>30d</tests.timeout>
+                <tests.class.archive>true</tests.class.archive>
             </properties>
         </profile>
         <profile>

@@ -12,11 +12,6 @@
     <name>Coterie benchmarks</name>
     <description>Micro-benchmarks, end-to-end load, long simulations; and the tests that see every module</description>
 
-    <properties>
-        <!-- These tests take no measurements, and end before the optimizing JIT compiler pays off. -->
-        <tests.jvm.flags>-XX:TieredStopAtLevel=1</tests.jvm.flags>
-    </properties>
-
     <dependencies>
         <dependency>
             <groupId>io.coterie</groupId>

@@ -13,10 +13,9 @@
     <description>The commands, and the tests of whole processes</description>
 
     <properties>
-        <!-- Tests of whole nodes mostly wait, for leases and probes. NodeUnderTest has a port range for each fork. -->
-        <tests.forks>3</tests.forks>
-        <!-- These tests are short: the optimizing JIT compiler would take 40 % of their CPU time. -->
-        <tests.jvm.flags>-XX:TieredStopAtLevel=1</tests.jvm.flags>
+        <!-- Commands use the JVM's standard streams, so concurrent classes need separate JVMs. -->
+        <tests.concurrent>false</tests.concurrent>
+        <tests.forks>2</tests.forks>
         <!-- Only the CI and long tiers download openapi-generator. -->
         <generator.phase>none</generator.phase>
     </properties>
@@ -267,6 +266,8 @@
         <profile>
             <id>ci</id>
             <properties>
+                <!-- Tests of whole nodes often wait, for leases and probes. -->
+                <tests.forks>3</tests.forks>
                 <generator.phase>process-test-resources</generator.phase>
             </properties>
         </profile>
@@ -274,9 +275,6 @@
             <id>long</id>
             <properties>
                 <generator.phase>process-test-resources</generator.phase>
-                <!-- The long tests keep the cores busy, and run long enough for the optimizing JIT compiler. -->
-                <tests.forks>2</tests.forks>
-                <tests.jvm.flags/>
             </properties>
         </profile>
     </profiles>

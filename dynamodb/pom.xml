@@ -12,11 +12,6 @@
     <name>Coterie DynamoDB API</name>
     <description>Amazon DynamoDB's API as a translation onto strong keys</description>
 
-    <properties>
-        <!-- These tests end before the optimizing JIT compiler pays off. -->
-        <tests.jvm.flags>-XX:TieredStopAtLevel=1</tests.jvm.flags>
-    </properties>
-
     <dependencies>
         <dependency>
             <groupId>io.coterie</groupId>
@@ -76,12 +71,6 @@
                     <scope>test</scope>
                 </dependency>
             </dependencies>
-        </profile>
-        <profile>
-            <id>long</id>
-            <properties>
-                <tests.jvm.flags/>
-            </properties>
         </profile>
     </profiles>
 </project>

@@ -12,11 +12,6 @@
     <name>Coterie HTTP API</name>
     <description>The HTTP edge and routes, the console, security and telemetry</description>
 
-    <properties>
-        <!-- These tests end before the optimizing JIT compiler pays off. -->
-        <tests.jvm.flags>-XX:TieredStopAtLevel=1</tests.jvm.flags>
-    </properties>
-
     <dependencies>
         <dependency>
             <groupId>io.coterie</groupId>
@@ -147,12 +142,6 @@
                     <scope>test</scope>
                 </dependency>
             </dependencies>
-        </profile>
-        <profile>
-            <id>long</id>
-            <properties>
-                <tests.jvm.flags/>
-            </properties>
         </profile>
     </profiles>
 </project>

@@ -15,8 +15,7 @@
     <properties>
         <!-- Applications need not run the nodes' Java. -->
         <jdk.release>17</jdk.release>
-        <tests.forks>1</tests.forks>
-        <tests.jvm.flags>-XX:TieredStopAtLevel=1</tests.jvm.flags>
+        <tests.concurrent>false</tests.concurrent>
     </properties>
 
     <dependencies>

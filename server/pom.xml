@@ -12,11 +12,6 @@
     <name>Coterie server</name>
     <description>A node's process: assembly, settings, backup and recovery</description>
 
-    <properties>
-        <!-- These tests end before the optimizing JIT compiler pays off. -->
-        <tests.jvm.flags>-XX:TieredStopAtLevel=1</tests.jvm.flags>
-    </properties>
-
     <dependencies>
         <dependency>
             <groupId>io.coterie</groupId>
@@ -83,12 +78,6 @@
                     <scope>test</scope>
                 </dependency>
             </dependencies>
-        </profile>
-        <profile>
-            <id>long</id>
-            <properties>
-                <tests.jvm.flags/>
-            </properties>
         </profile>
     </profiles>
 </project>

@@ -65,4 +65,14 @@
             </plugin>
         </plugins>
     </build>
+
+    <profiles>
+        <profile>
+            <id>ci</id>
+            <properties>
+                <!-- These simulations run long enough for the optimizing JIT compiler. -->
+                <tests.jvm.flags/>
+            </properties>
+        </profile>
+    </profiles>
 </project>

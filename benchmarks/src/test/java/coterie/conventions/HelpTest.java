@@ -1,5 +1,6 @@
 package coterie.conventions;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
@@ -27,6 +28,7 @@ import picocli.CommandLine.Model.OptionSpec;
  * Checks that every command's help describes all its options, and has an example and the exit
  * statuses.
  */
+@Tag("ci")
 class HelpTest {
 
     private static final String EXAMPLE_PREFIX = "Example: coterie ";

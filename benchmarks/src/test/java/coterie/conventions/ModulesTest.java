@@ -1,5 +1,6 @@
 package coterie.conventions;
 
+import org.junit.jupiter.api.Tag;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * each library is confined to specific packages.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("ci")
 class ModulesTest {
     private static final DescribedPredicate<JavaClass> JDK_AND_JSPECIFY =
             resideInAnyPackage("java..", "javax..", "org.jspecify..");

@@ -1,5 +1,6 @@
 package coterie.conventions;
 
+import org.junit.jupiter.api.Tag;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
  * They must receive time, randomness, threads and I/O as parameters, or a run could not be replayed
  * from its seed.
  */
+@Tag("ci")
 class PurityTest {
     private static final String[] IO_PACKAGES = {
         "coterie.storage.lmdb..", "coterie.replication.transport"

@@ -1,5 +1,6 @@
 package coterie.conventions;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayDeque;
@@ -14,6 +15,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /** Checks the style rules on every Java source of the repository, including tests. */
+@Tag("ci")
 class TidyTest {
     private static final int MAX_LINE_COLUMNS = 120;
     private static final int MAX_METHOD_LINES = 70;

@@ -1,5 +1,6 @@
 package coterie.client;
 
+import org.junit.jupiter.api.parallel.Isolated;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One caller does not stall another, and every accepted request gets a result. */
+@Isolated("inspects the JVM's threads")
 class CallerIsolationTest {
     @AutoClose private final MockNode node = new MockNode();
 

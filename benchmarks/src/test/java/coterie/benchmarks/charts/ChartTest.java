@@ -1,5 +1,6 @@
 package coterie.benchmarks.charts;
 
+import org.junit.jupiter.api.parallel.Isolated;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.w3c.dom.Document;
 import org.xml.sax.InputSource;
 
+@Isolated("sets the default locale")
 class ChartTest {
 
     @TempDir private Path directory;

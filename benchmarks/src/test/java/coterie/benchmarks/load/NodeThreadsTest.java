@@ -1,5 +1,6 @@
 package coterie.benchmarks.load;
 
+import org.junit.jupiter.api.parallel.Isolated;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.management.ManagementFactory;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.condition.OS;
 
 @EnabledOnOs(OS.LINUX)
 @Tag("ci")
+@Isolated("inspects the JVM's threads")
 final class NodeThreadsTest {
     private static final long PID = ProcessHandle.current().pid();
     private static final Duration BUSY_TIME = Duration.ofMillis(50);

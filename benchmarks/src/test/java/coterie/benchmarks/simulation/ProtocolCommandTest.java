@@ -46,6 +46,7 @@ class ProtocolCommandTest {
     }
 
     @Test
+    @Tag("ci")
     void everyListedScenarioRendersAsTextSvgAndJson() throws Exception {
         Path svg = directory.resolve("a.svg");
         Path json = directory.resolve("a.json");

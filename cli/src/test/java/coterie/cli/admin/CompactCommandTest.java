@@ -1,5 +1,6 @@
 package coterie.cli.admin;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.testkit.CliResult;
@@ -9,6 +10,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("ci")
 class CompactCommandTest {
 
     @TempDir private Path directory;

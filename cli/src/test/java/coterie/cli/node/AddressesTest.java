@@ -1,5 +1,6 @@
 package coterie.cli.node;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests IPv6 address notations in settings, URLs and command output. */
+@Tag("ci")
 class AddressesTest {
 
     @TempDir private Path directory;

@@ -1,5 +1,6 @@
 package coterie.http.edge;
 
+import org.junit.jupiter.api.parallel.Isolated;
 import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** Requests as HTTP libraries, browsers and proxies send them. */
+@Isolated("reads a shared logger")
 class StandardClientsTest {
 
     private final FakeStrongKeys strong = new FakeStrongKeys();

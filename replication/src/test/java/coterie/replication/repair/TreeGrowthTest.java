@@ -1,5 +1,6 @@
 package coterie.replication.repair;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ShardFixture;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
  * Tests Merkle trees that gain levels, in a single partition whose leaves split above one record
  * each.
  */
+@Tag("ci")
 class TreeGrowthTest {
 
     private static final int KEYS = 24_000;

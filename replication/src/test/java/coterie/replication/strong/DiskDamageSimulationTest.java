@@ -23,8 +23,9 @@ class DiskDamageSimulationTest {
 
     @Test
     void damagedDiskMisleadsNoClientOrReplica() {
-        run(new Seeds(1, 20), DiskDamageSimulation.Fault.NONE);
-    }
+        run(new Seeds(1, 4), DiskDamageSimulation.Fault.NONE); }
+
+@Test @Tag("ci") void damagedDiskMisleadsNoClientOrReplicaForCiSeeds() { run(new Seeds(5, 20), DiskDamageSimulation.Fault.NONE); }
 
     @Test
     @Tag("long")

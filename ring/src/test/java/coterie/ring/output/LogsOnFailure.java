@@ -16,7 +16,9 @@ import org.opentest4j.TestAbortedException;
  */
 public final class LogsOnFailure implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
 
-    private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(LogsOnFailure.class);
+    public static final boolean IS_ENABLED = !"false".equals(System.getProperty("tests.quiet"));
+
+private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(LogsOnFailure.class);
 private static final int LIMIT_BYTES = 256 * 1024;
     private static final RecentOutput RECENT = new RecentOutput(LIMIT_BYTES);
 
@@ -25,7 +27,7 @@ private static final int LIMIT_BYTES = 256 * 1024;
 
     @Override
     public void beforeAll(ExtensionContext context) {
-        System.setErr(LOGS);
+        if (IS_ENABLED) { System.setErr(LOGS); }
 context.getStore(NAMESPACE).put(AtomicLong.class, new AtomicLong(RECENT.position()));
     }
 

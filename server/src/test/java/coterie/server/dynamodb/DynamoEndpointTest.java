@@ -1,5 +1,6 @@
 package coterie.server.dynamodb;
 
+import org.junit.jupiter.api.parallel.Isolated;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -40,6 +41,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 /** Tests the DynamoDB HTTP endpoint with a fake database behind it. */
+@Isolated("reads a shared logger")
 class DynamoEndpointTest {
 
     private static final int LIMIT_BYTES = 1 << 20;

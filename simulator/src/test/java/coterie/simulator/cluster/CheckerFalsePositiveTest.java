@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.Bytes;
@@ -113,6 +114,7 @@ class CheckerFalsePositiveTest {
     }
 
     @Test
+    @Tag("ci")
     void corruptKeyOnIsolatedNodeIsNotTreatedAsLost() {
         cluster.machines().forEach(Machine::start);
         StrongKeyWorkload workload = new StrongKeyWorkload(cluster);

@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import coterie.ring.property.Property;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.BucketProperties;
@@ -275,7 +276,7 @@ class LastWriteWinsTest {
     /** A write gets a later timestamp than the values that it supersedes. */
     @Test
     void timestampsOfMajorityReadsNeverDecrease() {
-        for (int seed = 0; seed < 6; seed++) {
+        for (int seed = 0; seed < Property.share(6); seed++) {
             setUp(new ClusterTranscript(4, false));
             SplittableRandom random = new SplittableRandom(seed);
             ClientContext client = ClientContext.NONE;

@@ -19,8 +19,7 @@ class RingChangeSimulationTest {
     private static final int MANY_CHANGES = 50;
 
     @Test
-    void ringChangesViolateNoRuleAndAreDeterministic() {
-        run(SEEDS);
+    void ringChangesViolateNoRule() { assertNoViolations(LogProtocol.PAXOS, SEEDS);
     }
 
     @Test

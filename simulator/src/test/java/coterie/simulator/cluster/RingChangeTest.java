@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import coterie.ring.property.Property;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.membership.ProposalResult;
@@ -26,9 +27,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Injects one specific failure at a time into a ring change, under a steady load. */
+@Tag("ring-changes")
 class RingChangeTest {
 
-    private static final int SEEDS = 2;
+    private static final int SEEDS = Property.share(2);
     private static final long A_MINUTE_MILLIS = 60_000;
 
     /** The point of a ring change at which the failure is injected. */

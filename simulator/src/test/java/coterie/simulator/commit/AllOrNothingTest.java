@@ -1,5 +1,6 @@
 package coterie.simulator.commit;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.IntStream;
@@ -25,6 +26,7 @@ class AllOrNothingTest {
         "TRANSACTIONS, COORDINATOR_DIES, ALL NOTHING",
         "TRANSACTIONS, PARTITION, ALL NOTHING"
     })
+    @Tag("ci")
     void onlyTwoPhaseCommitCanBlockAndOnlyThreePhaseCommitCanBreakAtomicity(
             CommitDemo.Protocol protocol,
             CommitDemo.CoordinatorFailure failure,

@@ -1,5 +1,6 @@
 package coterie.simulator.consensus;
 
+import coterie.ring.property.Property;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.golden.Golden;
@@ -34,7 +35,7 @@ class ConsensusTranscriptTest {
     @ParameterizedTest
     @MethodSource("demos")
     void onlyLeaseDemosWithoutFencingTokenViolateSafety(ProtocolDemo demo) {
-        for (long seed = 0; seed < 30; seed++) {
+        for (long seed = 0; seed < Property.share(30); seed++) {
             assertThat(demo.run().apply(seed).transcript().contains("BROKEN"))
                     .as("seed %d", seed)
                     .isEqualTo(demo.toString().matches("lease/(pause|drift)"));

@@ -170,6 +170,7 @@ class JavaClientTest {
     }
 
     @Test
+    @Tag("ci")
     void theExampleOfTheReadmeRunsAsJava17() throws Exception {
         String readme = Files.readString(Path.of(System.getProperty("coterie.root"), "README.md"));
         String example =
@@ -193,6 +194,7 @@ class JavaClientTest {
     }
 
     @Test
+    @Tag("ci")
     void verifyPassesOnHealthyClusterAndDeletesItsKeys() {
         assertThat(
                         cluster.run(0, "verify", "--checks=150", "--duration=1h")

@@ -135,6 +135,7 @@ class NodeProcessLifecycleTest {
     }
 
     @Test
+    @Tag("ci")
     void sigtermFinishesInFlightRequestsAndExitsWithZero() throws Exception {
         List<Integer> ports = NodeUnderTest.freePorts(2);
         try (NodeUnderTest node =

@@ -136,6 +136,7 @@ class GossipSimulationTest {
     }
 
     @Test
+    @Tag("ci")
     void trafficPerNodeIsIndependentOfClusterSize() {
         GossipSimulation hundred = startSimulation(100, 0, LIFEGUARD);
         GossipSimulation thousand = startSimulation(LARGE_CLUSTER_SIZE, 0, LIFEGUARD);
@@ -154,6 +155,7 @@ class GossipSimulationTest {
 
     @ParameterizedTest(name = "{0} nodes")
     @CsvSource({"10, 4", "100, 5", "1000, 8"})
+    @Tag("ci")
     void rumourReachesAllNodesInLogarithmicTime(int size, int maxIntervals) {
         GossipSimulation simulation = startSimulation(size, 0, LIFEGUARD);
         simulation.advanceTime(5 * SECOND);
