@@ -7,7 +7,12 @@ if [ $# -lt 1 ] || [ $# -gt 2 ] || [ ! -f "$1" ] || [ -f "${2:-}" ]; then
     exit 2
 fi
 destination=${2:-$(dirname "$1")/bundle}
-jdk=$("$(dirname "$0")/../coterie" --java-home)
+launcher=$(dirname "$0")/../coterie
+jdk=$("$launcher" --java-home)
+if ! "$launcher" --check-java && [ "${ALLOW_UNPATCHED_JAVA:-}" != yes ]; then
+    echo 'to bundle this runtime anyway, set ALLOW_UNPATCHED_JAVA=yes' >&2
+    exit 2
+fi
 
 # All of Java SE, because libraries use parts of it by reflection. Values may be text in any charset.
 modules=java.se,jdk.charsets,jdk.management,jdk.naming.dns,jdk.net,jdk.unsupported

@@ -34,6 +34,9 @@ notes=$(git show "$commit:CHANGELOG.md" | awk -v version="$final" '/^## / { insi
 [[ $version != "$final" || ${notes%%$'\n'*} == "## $final ("????-??-??")" ]] ||
     reject "CHANGELOG.md needs the heading '## $final (YYYY-MM-DD)'; without it, build a candidate such as $final-rc.1"
 
+# bundle-runtime.sh would reject the JDK only after the build.
+./coterie --check-java || [[ ${ALLOW_UNPATCHED_JAVA:-} == yes ]] ||
+    reject 'to bundle this runtime anyway, set ALLOW_UNPATCHED_JAVA=yes'
 for program in mvn npm python3 shasum; do
     command -v "$program" >/dev/null || reject "$program is needed, and is not on the PATH"
 done

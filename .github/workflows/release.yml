@@ -24,6 +24,8 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
+          # This JDK is bundled, and the runner's own copy may lack security fixes.
+          check-latest: true
       - uses: actions/setup-node@v5
         with:
           node-version: 22

@@ -39,6 +39,10 @@ class LauncherTest {
     private static final Path SCRIPT =
             Path.of(Objects.requireNonNull(System.getProperty("coterie.root"))).resolve("coterie");
 
+    private static final String NO_BASE64_INTRINSICS = "-XX:-UseBASE64Intrinsics";
+    private static final String BUILD_NODE_JAR =
+            "mkdir -p cli/target/launcher-build; : >cli/target/launcher-build/node.jar";
+
     @TempDir private Path dir;
 
     /** Runs a shell command in which {@code $0} is the launcher. */
@@ -355,6 +359,49 @@ class LauncherTest {
                 Map.of("JAVA_HOME", fakeJdk().toString(), "COTERIE_JAVA_OPTS", "-Xshare:off");
         assertThat(shell(root.resolve("coterie"), noSharing, "exec \"$0\" serve").assertSuccess())
                 .doesNotContain("AOTCache", "SharedArchiveFile");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "25, +36, false",
+        "25.0.3, +9-LTS, false",
+        "25.0.4.1, +1, false",
+        "25.0.5, +11, false",
+        "25.0.5.0.1, +1, false",
+        "25.0.5.1, +2-LTS, true",
+        "25.0.6, -ea+1, false",
+        "25.0.6, +7, true",
+        "25.0.10, +7, true",
+        "26.0.1, +8, false"
+    })
+    void base64IntrinsicsAreOffUnlessTheJdkIsKnownToBeFixed(
+            String version, String build, boolean isFixed) throws Exception {
+        Path launcher = builtProject().resolve("coterie");
+        Path jdk = fakeJdk();
+        Files.writeString(
+                jdk.resolve("release"),
+                "JAVA_RUNTIME_VERSION=\"%s%s\"\nJAVA_VERSION=\"%s\"\n"
+                        .formatted(version, build, version));
+        Map<String, String> environment =
+                Map.of("JAVA_HOME", jdk.toString(), "COTERIE_PREPARE", "no");
+
+        for (String command : List.of("serve", "dev", "bench quorums", "import")) {
+            String flags = shell(launcher, environment, "\"$0\" " + command).assertSuccess();
+            assertThat(flags.contains(NO_BASE64_INTRINSICS)).as(command).isEqualTo(!isFixed);
+        }
+        assertThat(shell(launcher, environment, "\"$0\" --check-java").status())
+                .isEqualTo(isFixed ? 0 : 2);
+    }
+
+    @Test
+    void trainingRunsHaveBase64IntrinsicsOff() throws Exception {
+        launchWithMaven(BUILD_NODE_JAR, "prepare");
+
+        Path logs = dir.resolve("a project/target/launcher");
+        for (String log : List.of("node.log", "node/prepare-25.0.1+8.aot.log")) {
+            assertThat(Files.readAllLines(logs.resolve(log)))
+                    .containsSubsequence(NO_BASE64_INTRINSICS, "dev");
+        }
     }
 
     @Test

@@ -21,6 +21,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Installs each package, starts a node, and writes and reads a value. */
 @Tag("ci")
@@ -129,6 +131,29 @@ class PackagesTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"25.0.5, no, false", "25.0.5, yes, true", "25.0.5.1, '', true"})
+    void unpatchedRuntimeIsBundledOnlyOnRequest(String version, String allow, boolean isBundled)
+            throws Exception {
+        Shell shell =
+                new Shell(directory)
+                        .with("JAVA_HOME", "jdk")
+                        .with("RELEASE", "JAVA_VERSION=\"" + version + "\"")
+                        .with("ALLOW_UNPATCHED_JAVA", allow);
+        String script =
+                """
+                mkdir -p jdk/bin coterie-1/lib/node
+                echo "$RELEASE" >jdk/release
+                echo 'for last; do :; done; mkdir "$last"' | tee jdk/bin/java jdk/bin/javac >jdk/bin/jlink
+                chmod +x jdk/bin/*
+                tar -czf plain.tar.gz coterie-1
+                bundle=$("$SOURCES/bundle-runtime.sh" plain.tar.gz) && tar -tzf "$bundle" || echo status $?
+                """;
+
+        assertThat(shell.run(script))
+                .contains(isBundled ? "coterie-1/runtime/" : "ALLOW_UNPATCHED_JAVA=yes\nstatus 2");
+    }
+
     @Test
     void theBundleRunsOnItsOwnRuntimeWithValidAndWithCorruptCaches() throws Exception {
         Path home = directory.resolve("my apps/coterie-" + Shell.VERSION);
@@ -136,6 +161,7 @@ class PackagesTest {
                 .run(
                         """
                         mkdir 'my apps'
+                        export ALLOW_UNPATCHED_JAVA=yes
                         bundle=$(GZIP=-1 "$SOURCES/bundle-runtime.sh" "$SOURCES/target/coterie-$VERSION.tar.gz" .)
                         tar -xzf "$bundle" -C 'my apps'
                         """);

@@ -27,7 +27,7 @@ class ReleaseTest {
                 cp "$SOURCES/release.sh" packaging
                 echo '<version>1.2.0-SNAPSHOT</version>' >pom.xml
                 echo '## 1.2.0 (unreleased)' >CHANGELOG.md
-                echo 'echo "$JAVA_HOME"' >coterie
+                echo '[ "$1" = --check-java ] || echo "$JAVA_HOME"' >coterie
                 echo 'cat pom.xml; touch "$1/half"; exit 7' >clients/build
                 chmod +x coterie clients/build
                 git init -q
@@ -50,6 +50,7 @@ class ReleaseTest {
                     true | 1.3.0 | pom.xml has version 1.2.0-SNAPSHOT
                     true | 1.2.0 | needs the heading
                     touch New.java | 1.2.0-rc.1 | uncommitted changes
+                    echo false >coterie | 1.2.0-rc.1 HEAD | set ALLOW_UNPATCHED_JAVA=yes
                     mkdir -p target/release/1.2.0 | 1.2.0 | already exists
                     echo >CHANGELOG.md; git commit -qam next | 1.2.0-rc.1 | no section for 1.2.0
                     git tag v1.2.0; git commit --allow-empty -qm next | 1.2.0 | v1.2.0 is the tag of

@@ -50,7 +50,8 @@ import org.openjdk.jmh.annotations.Warmup;
             ForkFlags.OPEN_NIO,
             ForkFlags.EXPORT_NIO,
             ForkFlags.NATIVE,
-            ForkFlags.UNSAFE
+            ForkFlags.UNSAFE,
+            ForkFlags.NO_BASE64_INTRINSICS
         })
 public class HttpRoundTripBenchmark {
     static {

@@ -48,7 +48,8 @@ import org.openjdk.jmh.infra.ThreadParams;
             ForkFlags.OPEN_NIO,
             ForkFlags.EXPORT_NIO,
             ForkFlags.NATIVE,
-            ForkFlags.UNSAFE
+            ForkFlags.UNSAFE,
+            ForkFlags.NO_BASE64_INTRINSICS
         },
         jvmArgs = {"-XX:+UseZGC", "-Xmx1g"})
 public class QuorumBenchmark {

@@ -41,7 +41,8 @@ import org.openjdk.jmh.infra.ThreadParams;
             ForkFlags.OPEN_NIO,
             ForkFlags.EXPORT_NIO,
             ForkFlags.NATIVE,
-            ForkFlags.UNSAFE
+            ForkFlags.UNSAFE,
+            ForkFlags.NO_BASE64_INTRINSICS
         })
 public class RequestTypeBenchmark {
     /** The number of nodes. */
