@@ -306,6 +306,7 @@ public final class ApiServer implements AutoCloseable {
                                     0,
                                     65536,
                                     1,
+                                    StorageStatistics.SlowReads.NONE,
                                     2,
                                     3,
                                     0,

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param reclaimableBytes bytes of free pages, which a compaction would return to the disk
  * @param mapBytes the size of the memory map
  * @param reads reads served
+ * @param slowReads point reads whose pages were not known to be in memory
  * @param updates updates made durable
  * @param commits transactions committed
  * @param corruptRecords records found with a wrong checksum
@@ -31,6 +32,7 @@ public record StorageStatistics(
         long reclaimableBytes,
         long mapBytes,
         long reads,
+        SlowReads slowReads,
         long updates,
         long commits,
         long corruptRecords,
@@ -41,4 +43,16 @@ public record StorageStatistics(
         boolean full,
         boolean stopped,
         @Nullable ShardCorruption corruption,
-        List<Key> mapsShortOfIdSpace) {}
+        List<Key> mapsShortOfIdSpace) {
+
+    /**
+     * Counts of point reads. A deferred read may later block or be dropped, and then counts twice.
+     *
+     * @param deferred reads that were repeated after another thread had waited for the disk
+     * @param blocking reads during which the event loop may have waited for the disk
+     * @param dropped reads that got no response because too many were deferred
+     */
+    public record SlowReads(long deferred, long blocking, long dropped) {
+        public static final SlowReads NONE = new SlowReads(0, 0, 0);
+    }
+}

@@ -59,6 +59,7 @@ public final class NodeRoutes {
         this.meters = new Meters(registry);
         strongGauges.registerMetrics(meters);
         registerMetrics();
+        registerSlowReadMetrics();
         for (Health health : Health.values()) {
             meters.gauge(
                     "coterie.health",
@@ -121,6 +122,21 @@ public final class NodeRoutes {
                 "coterie.ready",
                 "1 while the node accepts requests for values",
                 () -> gate.closedReason() == null ? 1 : 0);
+    }
+
+    private void registerSlowReadMetrics() {
+        meters.counter(
+                "coterie.storage.deferred.reads",
+                "Reads that were repeated after another thread had waited for the disk",
+                () -> sum(latestStatistics, shard -> shard.slowReads().deferred()));
+        meters.counter(
+                "coterie.storage.blocking.reads",
+                "Reads that could block the event loop; all reads from LMDB if mincore is forbidden",
+                () -> sum(latestStatistics, shard -> shard.slowReads().blocking()));
+        meters.counter(
+                "coterie.storage.dropped.reads",
+                "Reads that got no response because too many were waiting for the disk",
+                () -> sum(latestStatistics, shard -> shard.slowReads().dropped()));
     }
 
     private void gauge(String name, String description, ToDoubleFunction<StorageStatistics> value) {

@@ -437,6 +437,7 @@ public final class Engine implements StorageEngine {
                 Math.max(0, usage.endBytes() - usage.usedBytes()),
                 tables.mapBytes(),
                 pointReader.reads(),
+                runtime.slowReads(),
                 writer.updates(),
                 writer.commits(),
                 tables.corruptionCount().get(),

@@ -3,6 +3,7 @@ package coterie.storage.core;
 import coterie.ring.Key;
 import coterie.storage.DiskProbe;
 import coterie.storage.Mailbox;
+import coterie.storage.StorageStatistics.SlowReads;
 import java.io.IOException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -94,6 +95,10 @@ public interface EngineRuntime extends Mailbox {
      * @param listener not called if the read cannot be served
      */
     <T> void read(PointRead<T> lookup, Consumer<T> listener);
+
+    default SlowReads slowReads() {
+        return SlowReads.NONE;
+    }
 
     /**
      * A point read of one key.

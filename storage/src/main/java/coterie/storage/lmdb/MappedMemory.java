@@ -3,6 +3,7 @@ package coterie.storage.lmdb;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
@@ -29,7 +30,34 @@ final class MappedMemory {
     /** The operating system's page size. */
     static final int PAGE_BYTES = pageBytes();
 
+    /** Whether {@link #isResident} works. A system call filter may forbid it. */
+    static final boolean CAN_CHECK_RESIDENCY = probeMincore();
+
     private MappedMemory() {}
+
+    private static boolean probeMincore() {
+        try (Arena arena = Arena.ofConfined()) {
+            long page = arena.allocate(PAGE_BYTES, PAGE_BYTES).address();
+            if (mincore(page, PAGE_BYTES, page)) {
+                return true;
+            }
+        }
+        System.getLogger(MappedMemory.class.getName())
+                .log(
+                        System.Logger.Level.WARNING,
+                        "the system call mincore is not available, so a read that waits for the disk"
+                                + " delays other requests. Allow it in the seccomp profile, or in"
+                                + " systemd's SystemCallFilter");
+        return false;
+    }
+
+    private static boolean mincore(long address, long bytes, long resultAddress) {
+        try {
+            return (int) MINCORE.invokeExact(address, bytes, resultAddress) == 0;
+        } catch (Throwable e) {
+            throw new AssertionError(e);
+        }
+    }
 
     @SuppressWarnings("restricted") // native access is already enabled for LMDB
     private static MethodHandle function(String name, FunctionDescriptor type) {
@@ -65,12 +93,8 @@ final class MappedMemory {
         long step = (long) scratch.capacity() * PAGE_BYTES;
         for (long from = address & -PAGE_BYTES; from < address + bytes; from += step) {
             long length = Math.min(step, address + bytes - from);
-            try {
-                if ((int) MINCORE.invokeExact(from, length, scratchAddress) != 0) {
-                    return false;
-                }
-            } catch (Throwable e) {
-                throw new AssertionError(e);
+            if (!mincore(from, length, scratchAddress)) {
+                return false;
             }
             for (int page = 0; page < Math.ceilDiv(length, PAGE_BYTES); page++) {
                 if ((scratch.get(page) & 1) == 0) {

@@ -69,10 +69,13 @@ record PinnedCommit(
     }
 
     /**
-     * Pins the last commit. Returns null if the catalogue of tables is corrupt, or if the file
-     * comes from a system with larger pages.
+     * Pins the last commit. Returns null if the catalogue of tables is corrupt, if the file comes
+     * from a system with larger pages, or if this system does not tell which pages are in memory.
      */
     static @Nullable PinnedCommit open(Env<ByteBuffer> env, Dbi<ByteBuffer> catalogue) {
+        if (!MappedMemory.CAN_CHECK_RESIDENCY) {
+            return null;
+        }
         int pageBytes = env.stat().pageSize;
         Txn<ByteBuffer> transaction = env.txnRead();
         PinnedCommit commit = null;

@@ -3,6 +3,7 @@ package coterie.storage.lmdb;
 import coterie.ring.Key;
 import coterie.storage.Mailbox;
 import coterie.storage.ShardTable;
+import coterie.storage.StorageStatistics.SlowReads;
 import coterie.storage.core.WouldBlockException;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -10,6 +11,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -51,6 +53,8 @@ final class Prefetcher {
     private final ResidentView residentView;
     private final BlockingQueue<LmdbView> views;
     private final ThreadPoolExecutor threads;
+    private final LongAdder deferredReads = new LongAdder();
+    private final LongAdder droppedReads = new LongAdder();
     private int writesUntilCheck;
     private long coldUntilNanos = System.nanoTime();
 
@@ -88,11 +92,16 @@ final class Prefetcher {
         try {
             result = attempts < MAX_ATTEMPTS ? read.get() : residentView.readBlocking(read);
         } catch (WouldBlockException obstacle) {
-            submit(() -> {
+            Runnable load = () -> {
                 // After an error, the blocking read lets LMDB decide, and reports the outcome.
                 int next = tryAwait(obstacle) ? attempts + 1 : MAX_ATTEMPTS;
                 mailbox.post(() -> attempt(read, listener, next));
-            });
+            };
+            if (!trySubmit(load)) {
+                droppedReads.increment();
+            } else if (attempts == 0) {
+                deferredReads.increment();
+            }
             return;
         }
         if (result != null) {
@@ -119,17 +128,22 @@ final class Prefetcher {
         } catch (WouldBlockException obstacle) {
             coldUntilNanos = System.nanoTime() + COLD_NANOS;
             if (threads.getQueue().size() < MAX_QUEUED_READS / 2) {
-                submit(() -> tryAwait(obstacle));
+                trySubmit(() -> tryAwait(obstacle));
             }
         }
         writesUntilCheck = System.nanoTime() - coldUntilNanos < 0 ? 1 : WRITES_PER_CHECK;
     }
 
-    private void submit(Runnable task) {
+    SlowReads slowReads() {
+        return new SlowReads(deferredReads.sum(), residentView.blockingReads(), droppedReads.sum());
+    }
+
+    private boolean trySubmit(Runnable task) {
         try {
             threads.execute(task);
+            return true;
         } catch (RejectedExecutionException _) {
-            LOG.log(System.Logger.Level.DEBUG, "a read is dropped: too many wait for the disk");
+            return false;
         }
     }
 

@@ -5,6 +5,7 @@ import coterie.storage.core.SortedTables;
 import coterie.storage.core.WouldBlockException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,7 @@ final class ResidentView implements SortedTables.View {
 
     private final ResidentPages residentPages = new ResidentPages();
     private final LmdbView blockingView;
+    private final LongAdder blockingReads = new LongAdder();
     private @Nullable PinnedCommit commit;
     private boolean isSuspended;
     private volatile @Nullable Thread blockingThread;
@@ -72,8 +74,13 @@ final class ResidentView implements SortedTables.View {
     @Override
     public void open() {
         if (Thread.currentThread().equals(blockingThread) || !tryOpen()) {
+            blockingReads.increment();
             blockingView.open();
         }
+    }
+
+    long blockingReads() {
+        return blockingReads.sum();
     }
 
     /** Opens the view, unless it would be the blocking one. */

@@ -3,6 +3,7 @@ package coterie.storage.lmdb;
 import coterie.ring.Key;
 import coterie.storage.DiskProbe;
 import coterie.storage.Mailbox;
+import coterie.storage.StorageStatistics.SlowReads;
 import coterie.storage.core.Engine;
 import coterie.storage.core.EngineRuntime;
 import coterie.storage.core.Writer;
@@ -290,6 +291,11 @@ final class ShardThreads implements EngineRuntime {
     @Override
     public <T> void read(PointRead<T> lookup, Consumer<T> listener) {
         prefetcher.read(lookup.read(), listener);
+    }
+
+    @Override
+    public SlowReads slowReads() {
+        return prefetcher.slowReads();
     }
 
     @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.await.Await;
 import coterie.storage.ShardTable;
+import coterie.storage.StorageStatistics.SlowReads;
 import coterie.storage.core.SortedTables;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.StorageSettings;
@@ -70,6 +71,7 @@ class PrefetcherTest {
     void readOfCachedPagesCompletesAtOnce() {
         read();
         assertThat(results).containsExactly(VALUE_BYTES);
+        assertThat(prefetcher.slowReads()).isEqualTo(SlowReads.NONE);
     }
 
     @Test
@@ -84,6 +86,7 @@ class PrefetcherTest {
         runTasks(capacity);
         assertThat(results).hasSize(capacity);
         assertThat(mailbox).isEmpty();
+        assertThat(prefetcher.slowReads()).isEqualTo(new SlowReads(capacity, 0, 1));
     }
 
     @Test
@@ -113,6 +116,7 @@ class PrefetcherTest {
                 results::add);
         runTasks(Prefetcher.MAX_ATTEMPTS);
         assertThat(results).containsExactly(0);
+        assertThat(prefetcher.slowReads()).isEqualTo(new SlowReads(1, 1, 0));
     }
 
     @Test
