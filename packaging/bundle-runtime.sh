@@ -31,12 +31,7 @@ fi
 "$jdk/bin/jlink" --add-modules "$modules" --no-header-files --no-man-pages --output "$work/$name/runtime" >&2
 
 bundle=$name-$(uname -sm | tr ' [:upper:]' '\055[:lower:]').tar.gz
-# When root unpacks the bundle, the files must not belong to whoever has the builder's user id.
-case $(tar --version) in
-    bsdtar*) set -- --uid 0 --gid 0 ;;
-    *) set -- --owner=0 --group=0 ;;
-esac
-tar -czf "$work/$bundle" "$@" --numeric-owner -C "$work" "$name"
+"$(dirname "$0")/create-tar.sh" "$work/$bundle" -C "$work" "$name"
 mkdir -p "$destination"
 mv "$work/$bundle" "$destination"
 printf '%s\n' "$destination/$bundle"

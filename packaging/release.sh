@@ -48,6 +48,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work" "$destination.partial"' EXIT
 out=$work/release
 name=coterie-$version
+create_tar=$PWD/packaging/create-tar.sh
 
 export_sources() {
     mkdir "$out" "$work/sources"
@@ -67,7 +68,7 @@ build_java() {
     # The other modules have no public API. The first of these is the parent POM.
     mkdir -p "$work/coterie-maven/io/coterie"
     mv "$work"/deployed/io/coterie/coterie{,-client,-junit} "$work/coterie-maven/io/coterie"
-    tar -czf "$out/$name-maven.tar.gz" --owner=0 --group=0 --numeric-owner -C "$work" coterie-maven
+    "$create_tar" "$out/$name-maven.tar.gz" -C "$work" coterie-maven
 }
 
 # Uses the finished files as their users would.

@@ -22,7 +22,8 @@ final class Watchdog implements AutoCloseable {
 
     /**
      * Each input line has a timeout in seconds for the next line, followed by process ids or an
-     * environment marker. A shell without {@code read -t} notices only the end of the input.
+     * environment marker. A shell without {@code read -t} notices only the end of the input. Bash
+     * 3.2, which macOS has, accepts only whole seconds.
      */
     private static final String SCRIPT =
             """
@@ -33,9 +34,11 @@ final class Watchdog implements AutoCloseable {
                 kill -KILL "$1"
             }
             timed= limit= pids=
-            if echo | read -t 9.5 line; then timed=yes; fi
+            if echo | read -t 9 line; then timed=whole; fi
+            if echo | read -t 9.5 line; then timed=exact; fi
             echo
             while read $limit seconds more; do
+                [ "$timed" != whole ] || seconds=$((${seconds%.*} > 0 ? ${seconds%.*} : 1))
                 pids=$more limit=${timed:+-t $seconds}
             done
             case $pids in *=*)
