@@ -5,12 +5,17 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      arguments:
+        description: Arguments for .ci/run
+        type: string
+        default: ''
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.ref }}-${{ inputs.arguments }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -18,15 +23,21 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     # .ci/run installs Debian's packages as root. Tests kill processes, which init reaps, and Chromium needs /dev/shm.
+    # The tests of a full disk mount a tmpfs, which Docker's default capabilities and AppArmor profile forbid.
     container:
       image: buildpack-deps:bookworm
-      options: --init --shm-size=1g
+      options: --init --shm-size=1g --cap-add=SYS_ADMIN --security-opt=apparmor=unconfined
     env:
       LANG: C.UTF-8
+      ARGUMENTS: ${{ inputs.arguments }}
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          # Released versions are built from the history.
+          fetch-depth: 0
+      # The checkout belongs to the runner's user, and tests run Git as root.
+      - run: git config --system --add safe.directory '*'
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
@@ -39,4 +50,18 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/run
+      - name: Run .ci/run
+        shell: bash
+        run: |
+          read -ra words <<<"$ARGUMENTS"
+          .ci/run "${words[@]}"
+      - name: Print how to repeat the failure
+        if: failure() || cancelled()
+        run: |
+          echo "::error title=To repeat this run::git fetch origin $GITHUB_SHA &&" \
+            "git checkout $GITHUB_SHA && .ci/run $ARGUMENTS"
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: test reports ${{ inputs.arguments }} (attempt ${{ github.run_attempt }})
+          path: '*/target/surefire-reports'
