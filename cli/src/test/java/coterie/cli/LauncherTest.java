@@ -79,7 +79,7 @@ class LauncherTest {
         CliResult result =
                 shell(
                         SCRIPT,
-                        environmentWith("-XX:+PrintFlagsFinal"),
+                        environmentWith("-XX:+PrintFlagsFinal -version"),
                         "exec \"$0\" " + command + " --help");
         assertThat(result.out().lines().filter(line -> line.contains("UseCompactObjectHeaders")))
                 .singleElement(STRING)
@@ -103,7 +103,7 @@ class LauncherTest {
         CliResult result =
                 shell(
                         SCRIPT,
-                        environmentWith("-XX:MaxRAM=16g -XX:+PrintFlagsFinal"),
+                        environmentWith("-XX:MaxRAM=16g -XX:+PrintFlagsFinal -version"),
                         "exec \"$0\" " + command + " --help");
         assertThat(result.out()).containsPattern(" MaxHeapSize += " + (8L << 30));
     }
@@ -115,7 +115,7 @@ class LauncherTest {
         CliResult result =
                 shell(
                         SCRIPT,
-                        environmentWith("-XX:MaxRAM=" + memory + " -XX:+PrintFlagsFinal"),
+                        environmentWith("-XX:MaxRAM=" + memory + " -XX:+PrintFlagsFinal -version"),
                         "exec \"$0\" serve --help");
 
         assertThat(result.out())
@@ -132,6 +132,7 @@ class LauncherTest {
                 variable,
                 "-XX:MaxRAM=8g -XX:MaxRAMPercentage=25 -XX:+UseG1GC -XX:FreqInlineSize=99"
                         + " -XX:+EliminateAllocations -XX:+PrintFlagsFinal");
+        environment.merge("COTERIE_JAVA_OPTS", " -version", String::concat);
 
         CliResult result = shell(SCRIPT, environment, "exec \"$0\" serve --help");
 
@@ -288,7 +289,7 @@ class LauncherTest {
                 .contains("Console: " + url + "/\n", "curl " + url + "/v1/kv/", "kill NODE");
     }
 
-    /** Creates a JDK whose programs only print their arguments, one per line. */
+    /** Creates a JDK whose programs only record their arguments, and print them one per line. */
     private Path fakeJdk() throws IOException {
         Path home = Files.createDirectories(dir.resolve("some JDK"));
         Path bin = Files.createDirectories(home.resolve("bin"));
@@ -296,7 +297,9 @@ class LauncherTest {
                 home.resolve("release"),
                 "JAVA_RUNTIME_VERSION=\"25.0.1+8\"\nJAVA_VERSION=\"25.0.1\"\n");
         for (String program : List.of("java", "javac")) {
-            Files.writeString(bin.resolve(program), "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
+            Files.writeString(
+                    bin.resolve(program),
+                    "#!/bin/sh\necho \"$*\" >>\"$0.calls\"\nprintf '%s\\n' \"$@\"\n");
             Files.setPosixFilePermissions(
                     bin.resolve(program), PosixFilePermissions.fromString("rwxr-xr-x"));
         }
@@ -397,11 +400,10 @@ class LauncherTest {
     void trainingRunsHaveBase64IntrinsicsOff() throws Exception {
         launchWithMaven(BUILD_NODE_JAR, "prepare");
 
-        Path logs = dir.resolve("a project/target/launcher");
-        for (String log : List.of("node.log", "node/prepare-25.0.1+8.aot.log")) {
-            assertThat(Files.readAllLines(logs.resolve(log)))
-                    .containsSubsequence(NO_BASE64_INTRINSICS, "dev");
-        }
+        assertThat(Files.readAllLines(fakeJdk().resolve("bin/java.calls")))
+                .anyMatch(call -> call.matches(".*ArchiveClassesAtExit.*Main dev .*"))
+                .anyMatch(call -> call.matches(".*AOTCacheOutput.*Main dev .*"))
+                .allMatch(call -> call.contains(NO_BASE64_INTRINSICS));
     }
 
     @Test

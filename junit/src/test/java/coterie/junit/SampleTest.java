@@ -24,9 +24,17 @@ class SampleTest {
     @TempDir private Path repository;
 
     @Test
+    void shoppingCartUsesThisVersion() {
+        assertThat(ROOT.resolve("samples/shopping-cart/pom.xml"))
+                .content(UTF_8)
+                .contains(">" + VERSION + "<");
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("tools")
     void shoppingCartPassesItsTestsWithoutTheServersLibraries() throws Exception {
         Path sample = ROOT.resolve("samples/shopping-cart");
-        assertThat(sample.resolve("pom.xml")).content(UTF_8).contains(">" + VERSION + "<");
         run("cp", "-R", sample + "/pom.xml", sample + "/src", ".");
         install("coterie", ROOT.resolve("pom.xml"), ".pom");
         for (String module : List.of("client", "junit")) {

@@ -81,7 +81,7 @@ class DockerTest {
 
     @Test
     @Tag("long")
-    @Tag("processes")
+    @Tag("tools")
     @EnabledOnOs(OS.LINUX)
     void theBuildStageWorksOnACloneAndTheServicesFormACluster() throws Exception {
         Shell shell = new Shell(directory).with("URL", Shell.ROOT.toUri());

@@ -155,6 +155,8 @@ class PackagesTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("tools")
     void theBundleRunsOnItsOwnRuntimeWithValidAndWithCorruptCaches() throws Exception {
         Path home = directory.resolve("my apps/coterie-" + Shell.VERSION);
         new Shell(directory)
@@ -185,7 +187,10 @@ class PackagesTest {
     @Test
     void theDebianPackageInstallsIntoAnEmptyRootAndItsUnitRunsANode() throws Exception {
         Path root = directory.resolve("root");
-        Shell shell = new Shell(directory).with("LAUNCHER", root.resolve("usr/bin/coterie"));
+        Shell shell =
+                new Shell(directory)
+                        .with("LAUNCHER", root.resolve("usr/bin/coterie"))
+                        .with("COTERIE_STORAGE_SHARDS", 1); // several cannot share peer port 0
         shell.assumeInstalled("dpkg");
         String dpkg =
                 "dpkg --root=\"$PWD/root\" --log=dpkg.log --force-not-root,script-chrootless,depends ";
@@ -241,7 +246,7 @@ class PackagesTest {
 
     @Test
     @Tag("long")
-    @Tag("processes")
+    @Tag("tools")
     void aCloneBuildsItselfAndRuns() throws Exception {
         Shell shell = new Shell(directory).with("LAUNCHER", directory.resolve("a clone/coterie"));
         shell.with("URL", Shell.ROOT.toUri()).run("git clone -q \"$URL\" 'a clone'");

@@ -17,9 +17,13 @@ class SystemCallFilterTest {
             """
             exec python3 "$SOURCES/src/test/python/under_unit.py" unit "$SOURCES/../coterie" serve \
                 --id n1 --data data --http 127.0.0.1:0 --peer 127.0.0.1:0 \
-                --cluster n1=127.0.0.1:9101 --partitions 8 --storage.shards 2 2>log
+                --cluster n1=127.0.0.1:9101 --partitions 8 --storage.shards 1 2>log
             """;
-    private static final String CURL = "curl -fsS --noproxy '*' -H 'Coterie-Timeout-Ms: 60000' ";
+    private static final String CLIENT =
+            """
+            send() { curl -sS --noproxy '*' -H 'Coterie-Timeout-Ms: 60000' "$@"; }
+            CARTS=$URL/v1/kv/carts
+            """;
     private static final String NONE_BLOCKED = "coterie_storage_blocking_reads_total 0.0";
 
     @TempDir private Path directory;
@@ -27,26 +31,25 @@ class SystemCallFilterTest {
     @Test
     void readsBlockAndTheNodeWarnsOnceOnlyIfMincoreIsRemovedFromTheUnit() throws Exception {
         String unit = Files.readString(Shell.PACKAGING_DIRECTORY.resolve("debian/coterie.service"));
-        // After a restart, the value is in LMDB and not in the memtable.
-        serve(unit, "-X PUT -d tea $URL/v1/kv/carts/ann");
-        String read = "$URL/v1/kv/carts/ann $URL/metrics";
 
-        assertThat(serve(unit, read)).startsWith("tea").contains(NONE_BLOCKED);
+        assertThat(serve(unit, "send -X PUT -d tea $CARTS/ann; send $CARTS/absent $URL/metrics"))
+                .contains(NONE_BLOCKED)
+                .doesNotContain("coterie_storage_reads_total 0.0");
         assertThat(directory.resolve("log")).content().doesNotContain("mincore", "not permitted");
 
-        assertThat(serve(unit.replace("mincore", ""), read))
-                .startsWith("tea")
+        // After a restart, the value is in LMDB and not in the memtable.
+        assertThat(serve(unit.replace("mincore", ""), "send $CARTS/ann $CARTS/ann $URL/metrics"))
+                .startsWith("teatea")
                 .contains("coterie_storage_deferred_reads_total 0.0")
                 .doesNotContain(NONE_BLOCKED);
         assertThat(directory.resolve("log")).content().containsOnlyOnce("mincore");
     }
 
-    /** Starts the node, runs curl, and stops the node. Returns the responses. */
-    private String serve(String unit, String curlArguments) throws Exception {
+    /** Starts the node, sends the requests, and stops the node. Returns the responses. */
+    private String serve(String unit, String requests) throws Exception {
         Shell shell =
                 new Shell(directory)
-                        .with("COTERIE_CLASSPATH", System.getProperty("java.class.path"))
-                        .with("COTERIE_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+                        .with("COTERIE_CLASSPATH", System.getProperty("java.class.path"));
         shell.assumeInstalled("systemd-analyze");
         shell.assumeInstalled("python3");
         Files.writeString(directory.resolve("unit"), unit);
@@ -54,7 +57,7 @@ class SystemCallFilterTest {
         try {
             String ready = node.inputReader(UTF_8).readLine();
             assertThat(ready).as("%s", shell.run("cat log")).startsWith("ready ");
-            String responses = shell.with("URL", ready.split(" ", -1)[1]).run(CURL + curlArguments);
+            String responses = shell.with("URL", ready.split(" ", -1)[1]).run(CLIENT + requests);
             node.toHandle().destroy();
             assertThat(node.waitFor()).isZero();
             return responses;
