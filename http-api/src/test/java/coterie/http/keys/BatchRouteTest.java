@@ -91,10 +91,14 @@ class BatchRouteTest {
     }
 
     /** The round trips let the event loop run its pending tasks. */
-    private static void await(ApiServer server, BooleanSupplier condition) {
-        for (int i = 0; i < 3; i++) {
+    private static void runEventLoop(ApiServer server, int roundTrips) {
+        for (int i = 0; i < roundTrips; i++) {
             server.request("GET", "/health/live");
         }
+    }
+
+    private static void await(ApiServer server, BooleanSupplier condition) {
+        runEventLoop(server, 3);
         Await.until("the server is in the expected state", condition::getAsBoolean);
     }
 
@@ -345,18 +349,13 @@ class BatchRouteTest {
     void batchPausesWhileClientDoesNotRead() {
         api.store.storeLarge("b", "k", 64 << 10);
         try (RawClient client = startBatch(api, lines(1_000, _ -> op("get", "k", "")))) {
-            await(api, () -> api.unsentResponses() > 3);
-            int[] lastCountAndStablePolls = {0, 0};
+            await(api, () -> api.unsentResponses() > 0);
             await(
                     api,
                     () -> {
                         int reads = api.store.readCount();
-                        lastCountAndStablePolls[1] =
-                                reads == lastCountAndStablePolls[0]
-                                        ? lastCountAndStablePolls[1] + 1
-                                        : 0;
-                        lastCountAndStablePolls[0] = reads;
-                        return lastCountAndStablePolls[1] > 50;
+                        runEventLoop(api, 50);
+                        return api.store.readCount() == reads;
                     });
             assertThat(api.store.readCount()).isLessThan(500);
 
