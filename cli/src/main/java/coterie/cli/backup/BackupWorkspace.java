@@ -34,7 +34,7 @@ final class BackupWorkspace implements AutoCloseable {
      * @param ownsParent whether the parent is deleted too, if nothing else is in it
      */
     BackupWorkspace(Path parent, boolean ownsParent) throws IOException {
-        this.parent = Files.createDirectories(parent);
+        this.parent = DurableFile.createDirectories(parent);
         this.ownsParent = ownsParent;
         this.directory = Files.createTempDirectory(parent, PREFIX);
         this.lock = FileChannel.open(directory.resolve(LOCK), CREATE_NEW, WRITE);

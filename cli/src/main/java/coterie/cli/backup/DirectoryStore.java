@@ -118,16 +118,9 @@ record DirectoryStore(Path directory) implements BackupStore {
     }
 
     private static void createDirectories(Path path) throws IOException {
-        if (!Files.isDirectory(path)) {
-            if (!Files.exists(parent(path))) {
-                createDirectories(parent(path));
-            }
-            Files.createDirectories(
-                    path,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
-            DurableFile.syncDirectory(parent(path));
-        }
+        DurableFile.createDirectories(
+                path,
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     }
 
     @Override
@@ -164,7 +157,10 @@ record DirectoryStore(Path directory) implements BackupStore {
     public void delete(String name) throws IOException {
         Path file = resolve(name);
         try {
-            Files.deleteIfExists(file);
+            if (Files.deleteIfExists(file) && name.equals(BackupManifest.NAME)) {
+                // A power loss must not bring the manifest back without its files.
+                DurableFile.syncDirectory(parent(file));
+            }
             if (name.contains("/")) {
                 Files.deleteIfExists(parent(file));
             }

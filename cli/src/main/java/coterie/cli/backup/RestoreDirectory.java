@@ -7,6 +7,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import coterie.cli.api.ProblemException;
 import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.config.FileProblem;
+import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;
@@ -42,7 +43,7 @@ final class RestoreDirectory implements AutoCloseable {
         byte[] digest = ManifestJson.sha256().digest(key.toString().getBytes(UTF_8));
         directory = parent.resolve("restore-" + HexFormat.of().formatHex(digest, 0, 16));
         try {
-            Files.createDirectories(
+            DurableFile.createDirectories(
                     directory,
                     PosixFilePermissions.asFileAttribute(
                             PosixFilePermissions.fromString("rwx------")));
@@ -109,6 +110,7 @@ final class RestoreDirectory implements AutoCloseable {
         for (Path file : filesExceptLock()) {
             Files.delete(file);
         }
+        DurableFile.syncDirectory(directory);
     }
 
     private List<Path> filesExceptLock() throws IOException {

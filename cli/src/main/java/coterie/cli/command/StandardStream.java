@@ -1,5 +1,6 @@
 package coterie.cli.command;
 
+import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +31,7 @@ public final class StandardStream {
     public static List<Path> spoolStandardInput(List<Path> files, Path copy) throws IOException {
         List<Path> readable = new ArrayList<>(files);
         if (Collections.replaceAll(readable, DASH, copy)) {
-            Files.createDirectories(copy.resolveSibling(""));
+            DurableFile.createDirectories(copy.resolveSibling(""));
             Files.copy(System.in, copy, StandardCopyOption.REPLACE_EXISTING);
         }
         return readable;

@@ -60,7 +60,7 @@ public final class BackupCommand implements Subcommand {
             String summary;
             try (FileOutputStream out = new FileOutputStream(partialFile.toFile())) {
                 summary = download(out);
-                out.getFD().sync();
+                out.getChannel().force(true);
             }
             Files.move(partialFile, file, StandardCopyOption.ATOMIC_MOVE);
             DurableFile.syncDirectory(directory);

@@ -8,6 +8,7 @@ import coterie.cli.options.ClientOptions;
 import coterie.http.document.TokensDocument;
 import coterie.server.BackupFile;
 import coterie.server.BackupReader;
+import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -84,7 +85,7 @@ public final class ExportAllCommand implements Subcommand {
 
     /** The unfinished export of this source in the directory, or null if there is none. */
     private @Nullable ExportIndex loadUnfinishedExport(String sourceClusterId) throws IOException {
-        ExportIndex export = ExportIndex.load(Files.createDirectories(directory));
+        ExportIndex export = ExportIndex.load(DurableFile.createDirectories(directory));
         if (export == null && ExportIndex.hasBucketFiles(directory)) {
             throw new ProblemException(
                     "not-exported: "

@@ -202,6 +202,8 @@ public record ExportIndex(
         while (completeLengths.size() < completeParts) {
             completeLengths.add(Files.size(file(directory, completeLengths.size())));
         }
+        // The index must not survive a power loss without the new files that it covers.
+        DurableFile.syncDirectory(directory);
         if (Files.isDirectory(directory.resolve(TABLES))) {
             DurableFile.syncDirectory(directory.resolve(TABLES));
         }

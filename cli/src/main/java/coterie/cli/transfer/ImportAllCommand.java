@@ -90,6 +90,7 @@ public final class ImportAllCommand implements Subcommand {
         }
         if (Files.isWritable(directory)) {
             Files.deleteIfExists(directory.resolve(name));
+            DurableFile.syncDirectory(directory);
         }
         var _ = new Omissions(directory).report();
         System.err.println("imported all of " + directory);

@@ -3,13 +3,13 @@ package coterie.cli.transfer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.SYNC;
 
 import coterie.config.FileProblem;
 import java.io.BufferedReader;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -87,7 +87,10 @@ final class Omissions {
      */
     void save() throws IOException {
         if (!unsaved.isEmpty()) {
-            Files.write(file, unsaved, CREATE, APPEND, SYNC);
+            Files.write(file, unsaved, CREATE, APPEND);
+            try (FileChannel channel = FileChannel.open(file, APPEND)) {
+                channel.force(true);
+            }
             unsaved.clear();
         }
     }
@@ -103,7 +106,7 @@ final class Omissions {
                         kept.hasNext(); ) {
                     out.write((kept.next() + "\n").getBytes(UTF_8));
                 }
-                out.getFD().sync();
+                out.getChannel().force(true);
             }
             Files.move(rest, file, StandardCopyOption.ATOMIC_MOVE);
         }

@@ -9,8 +9,12 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32C;
 
@@ -205,6 +209,24 @@ public final class DurableFile {
         }
         Files.move(tempFile, dir.resolve(name), StandardCopyOption.ATOMIC_MOVE);
         syncDirectory(dir);
+    }
+
+    /** Like {@link Files#createDirectories}, but the new directories survive a power loss. */
+    public static Path createDirectories(Path directory, FileAttribute<?>... attributes)
+            throws IOException {
+        List<Path> changedParents = new ArrayList<>();
+        for (Path path = directory.toAbsolutePath(); !Files.exists(path); ) {
+            path = Objects.requireNonNull(path.getParent());
+            changedParents.addFirst(path);
+        }
+        Path created = Files.createDirectories(directory, attributes);
+        for (Path parent : changedParents) {
+            // A directory that grants only write access cannot be opened for a sync.
+            if (Files.isReadable(parent)) {
+                syncDirectory(parent);
+            }
+        }
+        return created;
     }
 
     /** Makes a directory's entries durable, which syncing the files themselves does not. */

@@ -58,7 +58,7 @@ public final class LockedDirectory implements AutoCloseable {
      * @throws IOException if it cannot be read or written
      */
     public static LockedDirectory acquire(Path path) throws IOException {
-        Files.createDirectories(path);
+        DurableFile.createDirectories(path);
         FileChannel lockFile = lock(path);
         try {
             warnIfRemote(path);
@@ -232,7 +232,8 @@ public final class LockedDirectory implements AutoCloseable {
     public void restoreShard(int shard, InputStream rows, boolean isSingleNodeRestore)
             throws IOException {
         NativeCode.load(path);
-        Path directory = path.resolve(DataDirectory.SHARD_PREFIX + shard);
+        Path directory =
+                DurableFile.createDirectories(path.resolve(DataDirectory.SHARD_PREFIX + shard));
         try (LmdbTables tables = LmdbTables.open(directory, StorageSettings.defaults(1))) {
             ShardCopy.restore(rows, tables::commit, isSingleNodeRestore);
         } catch (IOException | LmdbException e) {

@@ -33,13 +33,19 @@ final class MarkFile implements MarkStore {
                             Thread.ofPlatform().daemon().name("log-mark").factory()));
 
     private final Path directory;
+    private final Executor background;
     private final AtomicBoolean isSyncScheduled = new AtomicBoolean();
     private final ByteBuffer buffer = ByteBuffer.allocateDirect(LogMark.BYTES);
     private volatile @Nullable FileChannel channel;
     private volatile boolean isDirty;
 
     MarkFile(Path directory) {
+        this(directory, DELAYED);
+    }
+
+    MarkFile(Path directory, Executor background) {
         this.directory = directory;
+        this.background = background;
     }
 
     @Override
@@ -71,7 +77,7 @@ final class MarkFile implements MarkStore {
     /** Only one sync runs at a time, so that a hung disk holds only one thread. */
     private void scheduleSync() {
         if (isDirty && isSyncScheduled.compareAndSet(false, true)) {
-            DELAYED.execute(() -> {
+            background.execute(() -> {
                 try {
                     if (isDirty) {
                         sync();

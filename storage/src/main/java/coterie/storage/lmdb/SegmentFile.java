@@ -101,9 +101,7 @@ final class SegmentFile implements Segment {
                 offset += channel.write(zeros.clear().limit(length), offset);
             }
             channel.force(true);
-            try (FileChannel directory = FileChannel.open(dir, StandardOpenOption.READ)) {
-                directory.force(true);
-            }
+            DurableFile.syncDirectory(dir);
             return new SegmentFile(file, channel, bytes);
         } catch (IOException e) {
             channel.close();
