@@ -24,7 +24,7 @@ class DirectorySnapshotTest {
     private static final NodeId NODE = new NodeId("n1");
 
     /** The backup of a shard with incarnation 7 that was shut down cleanly and had lost no data. */
-    private static byte[] shardBackup() {
+    static byte[] shardBackup() {
         byte[] state =
                 ByteBuffer.allocate(34)
                         .putLong(7)

@@ -3,6 +3,7 @@ package coterie.storage.lmdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import coterie.ring.await.Await;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -13,6 +14,8 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -20,8 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
  * system calls.
  */
 @Tag("ci")
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs LD_PRELOAD")
 final class SyncTest {
 
+    @TempDir static Path libraryDirectory;
     @TempDir Path directory;
 
     private Path controlDirectory() throws IOException {
@@ -29,8 +34,9 @@ final class SyncTest {
     }
 
     private ChildProcess start() throws IOException, InterruptedException {
-        Path library = directory.resolve("disk.so");
+        Path library = libraryDirectory.resolve("disk.so");
         if (!Files.exists(library)) {
+            assumeTrue(Files.isDirectory(Path.of("/proc/self/fd")), "/proc is not mounted");
             assumeTrue(hasCompiler(), "gcc is missing, so disk faults cannot be injected");
             Path source = directory.resolve("disk.c");
             try (InputStream text = SyncTest.class.getResourceAsStream("disk.c")) {
@@ -92,7 +98,7 @@ final class SyncTest {
             injectFault("hold-data");
             child.send("put apple red");
             child.await("merged red"::equals);
-            awaitFile(controlDirectory().resolve("held-data"));
+            awaitLogSync(child, "red");
             child.send("read pear");
             child.await("holds pear "::equals);
             assertThat(child.lines()).doesNotContain("durable red");
@@ -111,7 +117,10 @@ final class SyncTest {
     void aWriteDoesNotWaitForLmdb() throws IOException, InterruptedException {
         try (ChildProcess child = start()) {
             injectFault("hold-meta");
-            awaitFile(controlDirectory().resolve("held-meta"));
+            // The first write may already be flushed.
+            child.send("put pear green");
+            child.await("durable green"::equals);
+            Await.until("LMDB syncs", () -> Files.exists(controlDirectory().resolve("held-meta")));
             child.send("put apple red");
             child.await("durable red"::equals);
             child.send("read apple");
@@ -123,25 +132,14 @@ final class SyncTest {
     }
 
     @Test
-    void shardStopsWhenLmdbFailsAndRecoversAllWritesFromLog()
-            throws IOException, InterruptedException {
+    void shardStopsWhenLmdbFailsAndRecoversAllWritesFromLog() throws Exception {
         List<String> acknowledged = new ArrayList<>();
         try (ChildProcess child = start()) {
+            assertThat(writeNextKey(child, acknowledged)).isTrue();
             injectFault("fail-meta");
-            String response = "";
-            for (int i = 0; response.isEmpty() || response.startsWith("durable"); i++) {
-                String text = "v" + i;
-                child.send("put k" + i + " " + text);
-                response =
-                        child.await(line ->
-                                line.matches("(durable|failed|rejected) " + text + "( .*)?"));
-                if (response.startsWith("durable")) {
-                    acknowledged.add(Integer.toString(i));
-                }
-            }
+            Await.until("a write fails", () -> !writeNextKey(child, acknowledged));
         }
         Files.delete(controlDirectory().resolve("fail-meta"));
-        assertThat(acknowledged).isNotEmpty();
         try (ChildProcess child = start()) {
             for (String i : acknowledged) {
                 child.send("read k" + i);
@@ -150,10 +148,24 @@ final class SyncTest {
         }
     }
 
-    private static void awaitFile(Path file) {
-        while (!Files.exists(file)) {
-            Thread.onSpinWait();
-        }
+    /** Returns whether the write was acknowledged. */
+    private static boolean writeNextKey(ChildProcess child, List<String> acknowledged)
+            throws IOException, InterruptedException {
+        String number = Integer.toString(acknowledged.size());
+        child.send("put k" + number + " v" + number);
+        String response =
+                child.await(
+                        line -> line.matches("(durable|failed|rejected) v" + number + "( .*)?"));
+        return response.startsWith("durable") && acknowledged.add(number);
+    }
+
+    private void awaitLogSync(ChildProcess child, String value) throws IOException {
+        Await.until(
+                "the log syncs",
+                () -> {
+                    assertThat(child.lines()).doesNotContain("durable " + value);
+                    return Files.exists(controlDirectory().resolve("held-data"));
+                });
     }
 
     @Test
@@ -161,7 +173,7 @@ final class SyncTest {
         try (ChildProcess child = start()) {
             injectFault("hold-data");
             child.send("put first 1");
-            awaitFile(controlDirectory().resolve("held-data"));
+            awaitLogSync(child, "1");
             child.send("put second 2");
             child.send("put third 3");
             child.send("read pear");
