@@ -196,6 +196,30 @@ public final class ApiServer implements AutoCloseable {
         return bytes;
     }
 
+    public HttpEdge edge() {
+        return edge;
+    }
+
+    /** The event loops then read everything that the action has sent in one iteration. */
+    public void whileEventLoopsAreBlocked(Runnable action) {
+        CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+        try {
+            for (EventExecutor loop : ((VertxInternal) vertx).nettyEventLoopGroup()) {
+                CompletableFuture<Boolean> blocked = new CompletableFuture<>();
+                loop.execute(() -> {
+                    blocked.complete(true);
+                    resumed.join();
+                });
+                Await.result(blocked);
+            }
+            action.run();
+            // The kernel handles this handshake after the packets that it has already queued.
+            client().close();
+        } finally {
+            resumed.complete(true);
+        }
+    }
+
     public int unsentResponses() {
         return edge.unsentResponses();
     }

@@ -7,6 +7,7 @@ import io.vertx.core.internal.VertxInternal;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Admits key requests at the rate that their event loop can sustain, and sheds the rest. */
@@ -21,6 +22,11 @@ public final class AdmissionControl {
         for (EventExecutor loop : ((VertxInternal) vertx).nettyEventLoopGroup()) {
             shedders.computeIfAbsent((EventLoop) loop, LoadShedder::of);
         }
+    }
+
+    /** Replaces the clock that measures waits and freezes. For tests. */
+    void setClock(LongSupplier nanoClock) {
+        shedders.replaceAll((loop, _) -> LoadShedder.of(loop, nanoClock));
     }
 
     /**

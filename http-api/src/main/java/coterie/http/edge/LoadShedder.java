@@ -70,11 +70,15 @@ final class LoadShedder {
     }
 
     static LoadShedder of(EventLoop loop) {
+        return of(loop, System::nanoTime);
+    }
+
+    static LoadShedder of(EventLoop loop, LongSupplier nanoClock) {
         Executor nextIteration =
                 task -> {
                     var _ = loop.schedule(task, 1, TimeUnit.NANOSECONDS);
                 };
-        LoadShedder shedder = new LoadShedder(loop, nextIteration, System::nanoTime);
+        LoadShedder shedder = new LoadShedder(loop, nextIteration, nanoClock);
         // Aligned with the node's other timers, to share their wake-ups.
         long delayNanos = TICK_NANOS - Math.floorMod(System.nanoTime(), TICK_NANOS);
         var _ =

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import java.util.ArrayList;
+import coterie.ring.await.Await;
 import java.util.List;
-import java.util.Locale;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -27,32 +29,34 @@ class BurstTest {
 
     @AutoClose private final ApiServer api = new ApiServer(3);
 
-    /**
-     * Sends the request from all clients while the event loop is blocked, so that it reads them all
-     * in one iteration.
-     */
-    private List<RawClient.Response> burst(String method, String headers, String body) {
-        List<RawClient> clients = Stream.generate(api::client).limit(CLIENTS).toList();
-        try {
-            clients.forEach(client -> client.request("GET", "/v1/node"));
-            String requestSuffix =
-                    String.format(
-                            Locale.ROOT,
-                            " HTTP/1.1\r\nHost: localhost\r\n%sContent-Length: %d\r\n\r\n%s",
-                            headers,
-                            body.length(),
-                            body);
-            synchronized (api.store) { // blocks the event loop
-                for (int i = 0; i < CLIENTS; i++) {
-                    clients.get(i).send(method + " /v1/kv/b/k" + i + requestSuffix);
-                }
-            }
-            List<RawClient.Response> responses = new ArrayList<>();
-            clients.forEach(client -> responses.add(client.receive()));
-            return responses;
-        } finally {
-            clients.forEach(RawClient::close);
+    private final AtomicLong nanos = new AtomicLong();
+
+    private final List<RawClient> clients = Stream.generate(api::client).limit(CLIENTS).toList();
+
+    @BeforeEach
+    void prepare() {
+        api.edge().admission().setClock(nanos::get);
+        // A response shows that the event loop has accepted the connection.
+        clients.forEach(client -> client.request("GET", "/v1/node"));
+    }
+
+    @AfterEach
+    void disconnect() {
+        clients.forEach(RawClient::close);
+    }
+
+    private void send(String method, String headers, String body) {
+        String suffix =
+                " HTTP/1.1\r\nHost: localhost\r\n%sContent-Length: %s\r\n\r\n%s"
+                        .formatted(headers, body.length(), body);
+        for (int i = 0; i < CLIENTS; i++) {
+            clients.get(i).send(method + " /v1/kv/b/k" + i + suffix);
         }
+    }
+
+    private List<RawClient.Response> burst(String method, String headers, String body) {
+        api.whileEventLoopsAreBlocked(() -> send(method, headers, body));
+        return clients.stream().map(RawClient::receive).toList();
     }
 
     @Test
@@ -73,71 +77,52 @@ class BurstTest {
     @Test
     void failedWriteReleasesItsBodyQuota() {
         api.store.throwsOnPut = true;
-        // Prevents shedding, however long it takes to log all the failures.
-        String longTimeout = "Coterie-Timeout-Ms: 60000\r\n";
         for (int burst = 1; burst <= BURSTS; burst++) {
-            assertThat(burst("PUT", longTimeout, BODY))
-                    .allMatch(response -> response.status() == 500);
+            assertThat(burst("PUT", "", BODY)).allMatch(response -> response.status() == 500);
         }
         api.store.throwsOnPut = false;
-        assertThat(burst("PUT", longTimeout, BODY)).allMatch(response -> response.status() == 204);
+        assertThat(burst("PUT", "", BODY)).allMatch(response -> response.status() == 204);
     }
 
     @Test
-    @Timeout(60)
     void queuedRequestOfDisconnectedClientIsNotExecuted() {
-        int minWrites = CLIENTS;
-        // Retries, because the kernel may report the disconnects only
-        // after the requests have started.
-        for (int burst = 1; burst <= 5 * BURSTS && minWrites > CLIENTS / 2; burst++) {
-            int before = putCount();
-            sendAndDisconnect();
-            assertThat(api.request("GET", "/v1/kv/b/after-them-all").status()).isEqualTo(404);
-            minWrites = Math.min(minWrites, putCount() - before);
-        }
-        assertThat(minWrites).isLessThanOrEqualTo(CLIENTS / 2);
-        while (!metrics().contains("coterie_http_requests_running 1.0")) {
-            // The store's responses to the disconnected clients are still in flight.
-            Thread.onSpinWait();
-        }
+        // The first ones start before the next poll reveals the disconnects.
+        assertThat(writesOfClientsThatLeft(0)).isEqualTo(LoadShedder.MAX_STARTS_PER_ITERATION);
+    }
 
-        // After a freeze the burst may run no write at all, so this shows that writes are counted.
-        int countBefore = putCount();
-        assertThat(api.request("DELETE", "/v1/kv/b/k0").status()).isEqualTo(204);
-        assertThat(putCount()).isGreaterThan(countBefore);
+    @Test
+    void noRequestOfAClientThatLeftAFrozenNodeIsExecuted() {
+        assertThat(writesOfClientsThatLeft(LoadShedder.FREEZE_NANOS)).isZero();
     }
 
     private String metrics() {
         return api.request("GET", "/metrics").text();
     }
 
-    private int putCount() {
+    private int writesOfClientsThatLeft(long blockedNanos) {
+        api.whileEventLoopsAreBlocked(() -> {
+            send("DELETE", "", "");
+            disconnect();
+            nanos.addAndGet(blockedNanos);
+        });
+        assertThat(api.request("GET", "/v1/kv/b/after-them-all").status()).isEqualTo(404);
+        Await.until(
+                "only the request for the metrics is running",
+                () -> metrics().contains("coterie_http_requests_running 1.0"));
         synchronized (api.store) {
             return api.store.puts.size();
         }
     }
 
-    private void sendAndDisconnect() {
-        List<RawClient> clients = Stream.generate(api::client).limit(CLIENTS).toList();
-        clients.forEach(client -> client.request("GET", "/v1/node"));
-        synchronized (api.store) { // blocks the event loop
-            for (int i = 0; i < CLIENTS; i++) {
-                clients.get(i)
-                        .send("DELETE /v1/kv/b/k" + i + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
-                clients.get(i).close();
-            }
-        }
-    }
-
     @Test
     void queuedRequestWithShortTimeoutIsShedWith429() {
-        api.store.writeDelayNanos = 1_000_000;
+        api.edge().admission().setClock(() -> nanos.addAndGet(1_000_000));
         int shedSoFar = 0;
         for (int burst = 1; burst <= BURSTS; burst++) {
             List<RawClient.Response> responses = burst("PUT", "Coterie-Timeout-Ms: 1\r\n", BODY);
             List<RawClient.Response> shed =
                     responses.stream().filter(response -> response.status() == 429).toList();
-            assertThat(shed).hasSizeBetween(1, CLIENTS - LoadShedder.MAX_STARTS_PER_ITERATION);
+            assertThat(shed).hasSize(CLIENTS - LoadShedder.MAX_STARTS_PER_ITERATION);
             shed.forEach(
                     response -> assertProblem(response, 429, "overloaded", "nothing was done"));
             assertThat(shed.getFirst().requiredHeader("Retry-After")).isEqualTo("1");
