@@ -124,10 +124,11 @@ class CollectionRepairTest {
         cluster.stop("n2");
         NODES.forEach(cluster::start);
         awaitScrub();
-        // A scrub reads each record twice, and its row in the listing once.
+        // A scrub reads three rows per key: the record for its checksum, the record again for the
+        // Merkle tree, and its row in the listing. All other reads add less than 5%.
         assertThat(scannedRows() - rowsBeforeStart)
                 .as("only two scrubs")
-                .isLessThan(KEYS * 65L / 10);
+                .isLessThan(2 * 3L * KEYS * 105 / 100);
         assertCheap("after a crash and a shutdown", () -> repairOneKey(KEYS / 3));
         assertCheap("under writes", this::repairWithAWriteAlwaysInFlight);
         assertThat(cluster.count(Event.LEAVES_REHASHED)).isZero();

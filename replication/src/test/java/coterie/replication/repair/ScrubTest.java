@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import coterie.replication.ShardFixture;
+import coterie.storage.ShardTable;
 import coterie.storage.version.Content;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,7 +40,12 @@ class ScrubTest {
             seconds += scrub.status().rows() > 0 ? 1 : 0;
         }
 
-        assertThat(scrub.status().rows()).isGreaterThanOrEqualTo(KEYS);
+        assertThat(scrub.status().rows())
+                .as("each row of each table, once")
+                .isEqualTo(
+                        ShardTable.CHECKSUMMED.stream()
+                                .mapToLong(table -> fixture.diskOfN1().table(table).size())
+                                .sum());
         assertThat(seconds).isBetween(minSeconds, maxSeconds);
     }
 

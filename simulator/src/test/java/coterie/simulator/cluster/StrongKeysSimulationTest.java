@@ -32,7 +32,7 @@ class StrongKeysSimulationTest {
     private void run(Seeds seeds) {
         List<String> violations = new ArrayList<>();
         long responses = 0;
-        long fullyChecked = 0;
+        long losses = 0;
         long committed = 0;
         for (long seed : seeds) {
             List<StrongKeyWorkload> workloads = new ArrayList<>();
@@ -45,13 +45,16 @@ class StrongKeysSimulationTest {
             }
             responses += workload.responseCount();
             committed += workload.committedTransactionCount();
-            fullyChecked += workload.hasAcceptedLoss() ? 0 : 1;
+            losses += workload.hasAcceptedLoss() ? 1 : 0;
         }
         assertThat(violations).isEmpty();
         assertThat(responses).isGreaterThan(50 * (seeds.count() - 1));
         assertThat(committed).isGreaterThan(5 * (seeds.count() - 1));
         // A history is checked only up to an accepted loss, which about one run in ten needs.
-        assertThat(fullyChecked).as("fully checked runs").isGreaterThanOrEqualTo(seeds.count() / 2);
+        // The limit is an eighth plus three standard deviations, so that it suits any seeds.
+        assertThat(losses)
+                .as("runs in which a loss was accepted")
+                .isLessThanOrEqualTo((long) (seeds.count() / 8.0 + Math.sqrt(seeds.count())));
     }
 
     private static Simulation.Result run(long seed, List<StrongKeyWorkload> workloads) {
