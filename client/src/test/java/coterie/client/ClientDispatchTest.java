@@ -20,6 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -89,9 +90,15 @@ class ClientDispatchTest {
 
     @Test
     void aFrozenNodeOccupiesOnlyItsShareOfTheConnections() throws IOException {
-        String frozen = startMockNode(exchange -> responsePermits.acquireUninterruptibly());
+        Semaphore heldOrDone = new Semaphore(0);
+        AtomicInteger held = new AtomicInteger();
+        String frozen =
+                startMockNode(exchange -> {
+                    held.incrementAndGet();
+                    heldOrDone.release();
+                    responsePermits.acquireUninterruptibly();
+                });
         String healthy = startMockNode(exchange -> respond(exchange, 204, ""));
-        Semaphore done = new Semaphore(0);
         try (Coterie client =
                 Coterie.builder(frozen, healthy)
                         .plainRotation()
@@ -99,9 +106,13 @@ class ClientDispatchTest {
                         .timeout(Duration.ofMinutes(5))
                         .build()) {
             for (int i = 0; i < 40; i++) {
-                var unused = client.send(READ).thenRun(done::release);
+                var unused = client.send(READ).thenRun(heldOrDone::release);
             }
-            done.acquireUninterruptibly(37);
+            for (int i = 0; i < 40 && held.get() < 4; i++) {
+                heldOrDone.acquireUninterruptibly();
+            }
+            // Its share is two, but two threads may select it at the same time.
+            assertThat(held).hasValueBetween(1, 3);
         }
     }
 

@@ -92,10 +92,12 @@ class ResendTest {
 
     @Test
     void theRenewalAndTheReleaseOfALockAreResent() {
-        Lock lock = client.lock("l", "ann", Duration.ofMinutes(1)).join();
+        Lock lock = client.lock("l", "ann", Duration.ofHours(1)).join();
         dropFirstWrite();
         lock.renew().join();
+        assertThat(node.count("PUT")).isEqualTo(2);
         dropFirstWrite();
         lock.release().join();
+        assertThat(node.count("DELETE")).isEqualTo(2);
     }
 }

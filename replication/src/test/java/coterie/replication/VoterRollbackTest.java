@@ -51,7 +51,7 @@ class VoterRollbackTest {
         }
     }
 
-    private static final class NoOpListener implements MetadataLogListener {
+    static final class NoOpListener implements MetadataLogListener {
 
         @Override
         public void onMetadataChanged(ClusterMetadata state) {}

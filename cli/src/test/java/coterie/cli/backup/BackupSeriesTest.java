@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -75,6 +76,28 @@ class BackupSeriesTest {
 
         stays.forEach(
                 (path, isKept) -> assertThat(Files.exists(path)).as("%s", path).isEqualTo(isKept));
+    }
+
+    @Test
+    void theLastBackupOfAllMembersIsKeptUntilThereIsANewerOne() throws IOException {
+        BackupSeries series =
+                new BackupSeries(
+                        new DirectoryStore(root), new HandMadeBackup(root).manifest().cluster());
+        List<Path> manifests = new ArrayList<>();
+        for (int second = 0; second < 5; second++) {
+            HandMadeBackup backup =
+                    new HandMadeBackup(root.resolve(series.nameAt(NOW.plusSeconds(second))));
+            if (second == 2 || second == 3) {
+                backup.missingMembers.add("n2");
+            }
+            manifests.add(backup.finish().resolve(BackupManifest.NAME));
+        }
+
+        series.keepLast(1, NOW.plusSeconds(3));
+        assertThat(manifests).map(Files::exists).containsExactly(false, true, false, true, true);
+
+        series.keepLast(1, NOW.plusSeconds(4));
+        assertThat(manifests).map(Files::exists).containsExactly(false, false, false, false, true);
     }
 
     /** Returns the backup's data file. */

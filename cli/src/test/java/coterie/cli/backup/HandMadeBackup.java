@@ -33,6 +33,7 @@ final class HandMadeBackup {
             """;
 
     final List<StoredFile> files = new ArrayList<>();
+    final List<String> missingMembers = new ArrayList<>();
 
     private final Path directory;
     private final String id = UUID.randomUUID().toString();
@@ -120,7 +121,7 @@ final class HandMadeBackup {
                 id,
                 "0123456789abcdef",
                 "2026-01-05T00:00:00Z",
-                List.of(),
+                missingMembers,
                 buckets,
                 tables,
                 files);

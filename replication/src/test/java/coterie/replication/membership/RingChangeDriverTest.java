@@ -80,6 +80,10 @@ class RingChangeDriverTest {
         SortedMap<NodeId, TransferStatus> transfers = allIdle(leaving);
         assertThat(driver.nextCommand(leaving, true, transfers)).isNotNull();
         assertThat(driver.nextCommand(leaving, false, transfers)).isNull();
+        transfers.put(N4, TransferStatus.idle(new Epoch(leaving.epoch().value() - 1)));
+        assertThat(driver.nextCommand(leaving, true, transfers))
+                .as("a report from before the handover began")
+                .isNull();
         transfers.put(N4, remainingWork(leaving.epoch(), 0, 1, 0));
         assertThat(driver.nextCommand(leaving, true, transfers)).isNull();
         transfers.remove(N4);

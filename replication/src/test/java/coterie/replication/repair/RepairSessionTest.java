@@ -126,6 +126,15 @@ class RepairSessionTest {
     }
 
     @Test
+    void anUntrustedTreeOfThePeerVerifiesNothingEvenIfItIsEqual() {
+        assertChangesNothing(
+                mutateDigests(node ->
+                        new RepairReply.TreeDigests(
+                                node.id(), node.epoch(), false, node.digest(), node.children())),
+                Outcome.NOT_COMPARABLE);
+    }
+
+    @Test
     void wrongReplyTypeForATreeRequestIsInvalid() {
         assertRejectedAsInvalid(message ->
                 message instanceof RepairReply.TreeDigests(var id, var epoch, _, _, _)

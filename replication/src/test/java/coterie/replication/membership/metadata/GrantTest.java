@@ -13,6 +13,8 @@ import coterie.ring.property.Property;
 import coterie.storage.binary.MalformedException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class GrantTest {
 
@@ -63,5 +65,19 @@ class GrantTest {
         assertThat(Grant.parse("read:o*@").allows(Grant.Role.READ, "orders")).isFalse();
         assertThat(Grant.parse("read:orders").allows(Grant.Role.READ, "orders@")).isFalse();
         assertThatThrownBy(() -> Grant.parse("read:a@b")).hasMessageContaining("a@b");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "read, read",
+        "write, read write",
+        "admin, read write admin backup",
+        "backup, backup"
+    })
+    void aRoleIncludesExactlyTheseRoles(String role, String included) {
+        assertThat(Grant.Role.values())
+                .filteredOn(required -> Grant.parse(role).allows(required, Grant.ALL))
+                .extracting(Grant.Role::toString)
+                .containsExactly(included.split(" ", -1));
     }
 }
