@@ -109,7 +109,8 @@ final class RingChangeScript {
         return proposalResults;
     }
 
-    private Machine addMachine(String name) {
+    /** Adds a machine that starts once it has joined. */
+    Machine addMachine(String name) {
         Machine machine = cluster.addMachine(new NodeId(name), 2, random.split());
         machine.retire();
         newMachines.add(machine);

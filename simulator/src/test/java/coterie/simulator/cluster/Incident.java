@@ -14,13 +14,22 @@ enum Incident {
     /** Another node joins. */
     JOIN,
     LEAVE,
+    /** Another node asks to join, and must wait until the disk is repaired. */
+    JOIN_WITH_FAILED_DISK,
     /** No node is worse than the others, so none may be excluded. */
     ALL_DISKS_SLOW;
 
     /** Whether the node must also serve the clients that connect to it. */
     boolean keepsNodeServing() {
         return switch (this) {
-            case SLOW_DISK, HUNG_DISK, FAILED_DISK, RESTART, JOIN, ALL_DISKS_SLOW -> true;
+            case SLOW_DISK,
+                    HUNG_DISK,
+                    FAILED_DISK,
+                    RESTART,
+                    JOIN,
+                    JOIN_WITH_FAILED_DISK,
+                    ALL_DISKS_SLOW ->
+                    true;
             case FREEZE, STUTTER, CRASH, LEAVE -> false;
         };
     }

@@ -4,12 +4,17 @@ import static coterie.simulator.cluster.Scenario.MILLIS;
 
 import coterie.replication.Node;
 import coterie.replication.api.Health;
+import coterie.replication.membership.JoinCodec;
+import coterie.replication.membership.JoinHandler;
+import coterie.replication.membership.JoinRequest;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RingSettings;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.RegisterRequest;
 import coterie.replication.transport.message.WriteRequest;
+import coterie.ring.ClusterId;
 import coterie.ring.Key;
+import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.simulator.cluster.SteadyLoad.Request;
 import coterie.simulator.cluster.SteadyLoad.Sample;
@@ -174,7 +179,10 @@ final class SickNodeCheck implements Interceptor {
         switch (incident) {
             case SLOW_DISK -> breakDisks(Health.DISK_SLOW, disk -> disk.slowDown(SLOW_SYNC_NANOS));
             case HUNG_DISK -> breakDisks(Health.DISK_HUNG, SimulatedDevice::hang);
-            case FAILED_DISK -> {
+            case FAILED_DISK, JOIN_WITH_FAILED_DISK -> {
+                if (incident == Incident.JOIN_WITH_FAILED_DISK) {
+                    script.after(DETECTION_MILLIS, () -> requestJoin(script.addMachine("n5")));
+                }
                 breakDisks(Health.DISK_FAILED, SimulatedDevice::fail);
                 restart();
             }
@@ -204,6 +212,33 @@ final class SickNodeCheck implements Interceptor {
                 cluster.machines().forEach(Machine::clearDiskFaults);
             }
         }
+    }
+
+    /** Asks as a real node does. The script alone would bypass the handler that defers a join. */
+    private void requestJoin(Machine joining) {
+        Runnable retry = () -> script.after(1_000, () -> requestJoin(joining));
+        // The handler accepts a join while a member is down, and clients do notice that: some keys
+        // lack two replicas until either node has started.
+        if (readyProcesses().size() < cluster.scenario().nodes().size()) {
+            retry.run();
+            return;
+        }
+        NodeId id = joining.id();
+        JoinRequest request =
+                new JoinRequest(
+                        Member.of(id),
+                        SimulatedCluster.address(id),
+                        null,
+                        null,
+                        JoinCodec.formats());
+        Node contact = script.anyMemberExcept(sick).process().node();
+        // The handler reads a snapshot once the join is committed, and the simulator takes over.
+        new JoinHandler(
+                        ClusterId.of(List.of(id), 1),
+                        contact,
+                        contact,
+                        _ -> script.after(0, () -> cluster.joinSimulator().tryJoin(joining)))
+                .handle(JoinCodec.encode(request), _ -> retry.run());
     }
 
     private void breakDisks(Health expected, Consumer<SimulatedDevice> fault) {
@@ -271,7 +306,7 @@ final class SickNodeCheck implements Interceptor {
     private boolean hasRecovered() {
         int expectedNodes =
                 switch (incident) {
-                    case JOIN -> 5;
+                    case JOIN, JOIN_WITH_FAILED_DISK -> 5;
                     case LEAVE -> 3;
                     default -> 4;
                 };

@@ -29,14 +29,17 @@ class SickNodeSimulationTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "JOIN_WITH_FAILED_DISK")
     @Tag("ci")
     void clientsDoNotNoticeASickLeader(Incident incident) {
         run(incident, new Seeds(1, 1));
     }
 
+    /** The excluded incidents single out no node, or are a part of another. */
     @ParameterizedTest
-    @EnumSource(names = {"HUNG_DISK", "STUTTER", "RESTART"})
+    @EnumSource(
+            mode = EnumSource.Mode.EXCLUDE,
+            names = {"JOIN", "ALL_DISKS_SLOW", "FAILED_DISK"})
     @Tag("ci")
     void clientsDoNotNoticeASickFollower(Incident incident) {
         run(incident, new Seeds(2, 2));
