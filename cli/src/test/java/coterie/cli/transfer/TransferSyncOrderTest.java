@@ -2,10 +2,12 @@ package coterie.cli.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cli.command.StandardStream;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.SettingSources;
 import coterie.storage.lmdb.SyncTrace;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -90,5 +92,20 @@ class TransferSyncOrderTest {
                 .containsExactly("write omitted.txt", "sync omitted.txt");
         assertThat(SyncTrace.of(root, () -> omissions.remove(Omissions.Kind.TABLE)))
                 .containsExactly("write omitted.txt.tmp", "sync omitted.txt.tmp", "move");
+    }
+
+    /** A restore from standard input creates its data directory in this way. */
+    @Test
+    void theDirectoryForACopyOfStandardInputIsSynced() throws IOException {
+        List<Path> files = List.of(StandardStream.DASH);
+        Path copy = root.resolve("new/copy");
+        InputStream in = System.in;
+        System.setIn(InputStream.nullInputStream());
+        try {
+            assertThat(SyncTrace.of(root, () -> StandardStream.spoolStandardInput(files, copy)))
+                    .startsWith("sync .");
+        } finally {
+            System.setIn(in);
+        }
     }
 }
