@@ -216,9 +216,18 @@ class MixedClusterTest {
         assertRollingUpgradeAndRollback("0.4.0", ClusterVersion.V0_4);
     }
 
-    /** The load also includes maps and a change feed. */
+    @Test
+    void version050IsUpgradedNodeByNodeAndCanBeRolledBack() throws Exception {
+        assertRollingUpgradeAndRollback("0.5.0", ClusterVersion.V0_5);
+    }
+
+    /**
+     * The load also includes maps and a change feed. A release with this build's cluster version
+     * has no upgrade to finalize.
+     */
     private void assertRollingUpgradeAndRollback(String release, ClusterVersion releasedVersion)
             throws Exception {
+        boolean hasOlderFormats = releasedVersion != ClusterVersion.LATEST;
         String releasedClassPath = ReleasedBuild.classPath(release, "target/launcher/node");
         try (PartitionableCluster cluster =
                 new PartitionableCluster(directory, 3, 5, "--anti-entropy.interval=30s")) {
@@ -247,13 +256,15 @@ class MixedClusterTest {
                 assertLocalQuorumsRequireVersion04(cluster.client(0), releasedVersion);
                 restart(cluster, load, 1, releasedClassPath);
                 awaitSafe(cluster);
-                assertThat(finalizeUpgrade(cluster).err()).contains("[n2]", "older than");
+                if (hasOlderFormats) {
+                    assertThat(finalizeUpgrade(cluster).err()).contains("[n2]", "older than");
+                }
                 assertTablesAndExpiryWork(cluster);
                 assertAllKeysReadableAt(cluster, 0, 1, 2, 3);
                 assertNoRestoreWasDetected(cluster);
 
                 restart(cluster, load, 1, null);
-                assertThat(isUpgradeFinal(cluster)).isFalse();
+                assertThat(isUpgradeFinal(cluster)).isEqualTo(!hasOlderFormats);
                 awaitSafe(cluster);
                 finalizeUpgrade(cluster).assertSuccess();
                 await("the upgrade is final", () -> isUpgradeFinal(cluster));
@@ -263,6 +274,10 @@ class MixedClusterTest {
                 System.out.println(load.stopAndAssertPassed());
             }
             NodeUnderTest joining = cluster.join(4, 0);
+            if (!hasOlderFormats) {
+                assertThat(joining.nextLine()).startsWith("ready ");
+                return;
+            }
             assertThat(joining.nextLine()).contains("cannot join", "upgrade the node");
             assertThat(joining.exitStatus()).isNotZero();
             assertThat(cluster.getJson(0, "/v1/cluster").path("members")).hasSize(4);

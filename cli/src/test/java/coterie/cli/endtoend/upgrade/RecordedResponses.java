@@ -10,6 +10,8 @@ import coterie.cli.api.ResponseJson;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -35,14 +37,28 @@ final class RecordedResponses {
 
     private final JsonNode recorded;
     private final List<ApiClient> nodes;
+    private final Map<String, String> defaultHeaders =
+            new HashMap<>(
+                    Map.of("Content-Type", "application/json", ApiClient.TIMEOUT_HEADER, "25000"));
 
     RecordedResponses(Path directory, List<String> urls) throws IOException {
         this.recorded = ResponseJson.parse(Files.readAllBytes(directory.resolve("expected.json")));
         this.nodes = urls.stream().map(ApiClient::new).toList();
     }
 
-    void assertSectionMatches(String section) {
-        recorded.required(section).forEach(entry -> assertResponse(entry, CONTEXT_FIELD));
+    /** Opens only the release's test data. */
+    String adminToken() {
+        return recorded.required("admin token").asText();
+    }
+
+    void useAdminToken() {
+        defaultHeaders.put("Authorization", "Bearer " + adminToken());
+    }
+
+    void assertSectionsMatch(String... sections) {
+        for (String section : sections) {
+            recorded.required(section).forEach(entry -> assertResponse(entry, CONTEXT_FIELD));
+        }
     }
 
     /** Repeats each request until background replication has produced the recorded response. */
@@ -54,13 +70,15 @@ final class RecordedResponses {
         }
     }
 
-    void assertSectionMatchesExceptVersions(String section) {
-        recorded.required(section).forEach(entry -> assertResponse(entry, VERSION_FIELDS));
+    void assertSectionsMatchExceptVersions(String... sections) {
+        for (String section : sections) {
+            recorded.required(section).forEach(entry -> assertResponse(entry, VERSION_FIELDS));
+        }
     }
 
     /**
-     * Ignores versions and skips DynamoDB requests (path "/"), because an import restores neither
-     * versions nor tables.
+     * Ignores versions and skips DynamoDB requests (path "/"), because exports before 0.5.0 have
+     * neither versions nor tables.
      */
     void assertSameAfterImport(String section) {
         for (JsonNode entry : recorded.required(section)) {
@@ -94,20 +112,77 @@ final class RecordedResponses {
         assertChangeFeedListsLiveKeys();
     }
 
-    /** Requires the data of 0.4.0, whose lock has issued the fencing token 3. */
+    /** Requires the data of 0.5.0, which has a bucket with {@code overwrite}, and expiring maps. */
+    void assertOverwritesExpiringMapsAndChangeFeedWork() {
+        Map<String, String> all =
+                Map.of("Coterie-R", "all", "Coterie-W", "all");
+        call(1, "PUT", "/v1/kv/profiles/ann", all, "\"later\"").requireSuccess();
+        assertThat(get("/v1/kv/profiles/ann", all).asText()).isEqualTo("later");
+
+        String increment = "{\"increment\":{\"visits\":1}}";
+        assertThat(updateTwice("renewed", increment)).hasToString("{\"counters\":{\"visits\":3}}");
+        assertThat(updateTwice("expired", increment)).hasToString("{\"counters\":{\"visits\":1}}");
+        String expiry = "/siblings/0/expiresAt";
+        assertThat(get("/v1/siblings/pages/renewed", all).at(expiry).textValue()).startsWith("2102");
+        assertThat(get("/v1/siblings/pages/expired", all).at(expiry).textValue()).isNull();
+        assertChangeFeedListsLiveKeys();
+    }
+
+    /** Each entry of the section is a path and the SHA-256 of its value. */
+    void assertDigestsMatch(String section) throws NoSuchAlgorithmException {
+        for (JsonNode entry : recorded.required(section)) {
+            String path = entry.get(0).asText();
+            byte[] value = call(1, "GET", path, Map.of(), null).body();
+            assertThat(MessageDigest.getInstance("SHA-256").digest(value))
+                    .as(path)
+                    .asHexString()
+                    .isEqualToIgnoringCase(entry.get(1).asText());
+        }
+    }
+
+    /** A repair could hide a misread. The first scrub adds checksums, and the second checks them. */
+    void assertNoCorruption(Path data) {
+        for (int node = 1; node <= nodes.size(); node++) {
+            scrub(node);
+            scrub(node);
+            byte[] metrics = call(node, "GET", "/metrics", Map.of(), null).body();
+            assertThat(new String(metrics, UTF_8).lines())
+                    .filteredOn(line -> line.startsWith("coterie_storage_damaged_records"))
+                    .isNotEmpty()
+                    .allMatch(line -> line.matches(".* 0(\\.0)?"));
+            assertThat(data.resolve("n" + node))
+                    .isDirectoryNotContaining("glob:**/*corrupt*");
+        }
+    }
+
+    private void scrub(int node) {
+        String path = "/v1/node/scrub";
+        call(node, "POST", path, Map.of(), null).requireSuccess();
+        await(
+                "n" + node + " is scrubbed",
+                () -> {
+                    JsonNode state =
+                            ResponseJson.parse(call(node, "GET", path, Map.of(), null).body());
+                    return state.required("hasAllChecksums").asBoolean()
+                            && !state.required("running").asBoolean();
+                });
+    }
+
+    /** The data of 0.4.0 does not record its lock's last fencing token, which is 3. */
     void assertFencingTokenIncreases() {
         String request = "{\"owner\":\"bob\",\"wait\":\"5s\"}";
         byte[] grant =
                 call(1, "POST", "/v1/locks/audit", Map.of(), request).requireSuccess().body();
-        assertThat(ResponseJson.parse(grant).required("token").asLong()).isGreaterThan(3);
+        assertThat(ResponseJson.parse(grant).required("token").asLong())
+                .isGreaterThan(recorded.path("fencing token").asLong(3));
     }
 
-    /** Sends the update to two nodes with one request id, and returns the map. */
+    /** Sends the update to the first and last node with one request id. Returns the map. */
     private JsonNode updateTwice(String key, String update) {
         String path = "/v1/kv/pages/" + key;
         Map<String, String> headers = Map.of("Coterie-W", "all", "Coterie-Request-Id", "later");
         call(1, "POST", path, headers, update).requireSuccess();
-        call(2, "POST", path, headers, update).requireSuccess();
+        call(nodes.size(), "POST", path, headers, update).requireSuccess();
         return get(path, Map.of("Coterie-R", "all"));
     }
 
@@ -160,6 +235,9 @@ final class RecordedResponses {
 
     private static boolean matches(
             JsonNode expected, JsonNode actual, String field, Set<String> ignored) {
+        if (expected.isNull()) {
+            return actual.isNull() || actual.isMissingNode();
+        }
         if (expected.isObject()) {
             return actual.isObject()
                     && expected.propertyStream()
@@ -192,8 +270,8 @@ final class RecordedResponses {
             String path,
             Map<String, String> headers,
             @Nullable String body) {
-        Map<String, String> allHeaders = new HashMap<>(headers);
-        allHeaders.putIfAbsent("Content-Type", "application/json");
+        Map<String, String> allHeaders = new HashMap<>(defaultHeaders);
+        allHeaders.putAll(headers);
         AtomicReference<ApiClient.ApiResponse> response = new AtomicReference<>();
         await(
                 path + " is served",

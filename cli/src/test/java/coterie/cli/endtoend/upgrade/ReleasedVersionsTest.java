@@ -8,6 +8,8 @@ import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.server.HostContext;
 import coterie.server.LocalCluster;
@@ -44,8 +46,10 @@ class ReleasedVersionsTest {
 
     private static final List<String> BUCKETS = List.of("cities", "notes", "hinted", "lww");
 
-    /** The first port of the two regions of 0.4.0. They do not reconnect if all six nodes move. */
-    private static final int RECORDED_HTTP_PORT = 8731;
+    /** The first ports of the recorded regions, which do not reconnect if all six nodes move. */
+    private static final int HTTP_PORT_OF_040 = 8731;
+
+    private static final int HTTP_PORT_OF_050 = 8741;
 
     @TempDir private Path dir;
 
@@ -65,6 +69,7 @@ class ReleasedVersionsTest {
      * and hints for a node that was killed.
      */
     @Test
+    @Tag("ci")
     void dataDirectoriesOfVersion010OpenWithAllData() throws Exception {
         unpack("0.1.0");
         SortedMap<String, SortedSet<String>> expected = new TreeMap<>();
@@ -95,6 +100,7 @@ class ReleasedVersionsTest {
      * transaction, a lock and tokens.
      */
     @Test
+    @Tag("ci")
     void dataDirectoriesOfVersion020OpenWithAllData() throws Exception {
         unpack("0.2.0");
 
@@ -105,6 +111,7 @@ class ReleasedVersionsTest {
     }
 
     @Test
+    @Tag("ci")
     void backupsOfVersion020AreRestoredCompletely() throws Exception {
         unpack("0.2.0");
         restore();
@@ -116,6 +123,7 @@ class ReleasedVersionsTest {
     }
 
     @Test
+    @Tag("ci")
     void exportOfVersion020IsImportedCompletely() throws Exception {
         unpack("0.2.0");
         List<String> urls = start("imported");
@@ -130,28 +138,30 @@ class ReleasedVersionsTest {
      * feed and an indexed table.
      */
     @Test
+    @Tag("ci")
     void dataDirectoriesOfVersion030OpenWithAllData() throws Exception {
         unpack("0.3.0");
 
         RecordedResponses responses = new RecordedResponses(dir, start("data"));
 
-        responses.assertSectionMatches("always");
-        responses.assertSectionMatches("after the backups");
+        responses.assertSectionsMatch("always", "after the backups");
         responses.assertMapUpdateAndChangeFeedWork();
     }
 
     @Test
+    @Tag("ci")
     void backupsOfVersion030AreRestoredCompletely() throws Exception {
         unpack("0.3.0");
         restore();
 
         RecordedResponses responses = new RecordedResponses(dir, start("restored"));
 
-        responses.assertSectionMatches("always");
+        responses.assertSectionsMatch("always");
         responses.assertMapUpdateAndChangeFeedWork();
     }
 
     @Test
+    @Tag("ci")
     void exportOfVersion030IsImportedCompletely() throws Exception {
         unpack("0.3.0");
         List<String> urls = start("imported");
@@ -168,13 +178,13 @@ class ReleasedVersionsTest {
      * patches of maps, a tombstone that n3 missed, and an index with multi-attribute keys.
      */
     @Test
+    @Tag("ci")
     void dataDirectoriesOfVersion040OpenWithAllData() throws Exception {
         unpack("0.4.0");
 
         RecordedResponses responses = new RecordedResponses(dir, start("data"));
 
-        responses.assertSectionMatches("always");
-        responses.assertSectionMatches("after the backups");
+        responses.assertSectionsMatch("always", "after the backups");
         responses.assertLargeMapUpdatesAndChangeFeedWork();
         responses.assertFencingTokenIncreases();
     }
@@ -185,7 +195,7 @@ class ReleasedVersionsTest {
     void twoRegionsOfVersion040OpenAndConverge() throws Exception {
         unpack("0.4.0");
 
-        new RecordedResponses(dir, start("regions", 2, RECORDED_HTTP_PORT))
+        new RecordedResponses(dir, start("regions", 3, 2, HTTP_PORT_OF_040))
                 .awaitSectionMatches("regions");
     }
 
@@ -197,8 +207,7 @@ class ReleasedVersionsTest {
 
         RecordedResponses responses = new RecordedResponses(dir, start("restored"));
 
-        responses.assertSectionMatches("always");
-        responses.assertSectionMatches("in the backups");
+        responses.assertSectionsMatch("always", "in the backups");
         responses.assertLargeMapUpdatesAndChangeFeedWork();
         responses.assertFencingTokenIncreases();
     }
@@ -216,8 +225,7 @@ class ReleasedVersionsTest {
                 .assertSuccess();
 
         RecordedResponses responses = new RecordedResponses(dir, urls);
-        responses.assertSectionMatchesExceptVersions("always");
-        responses.assertSectionMatchesExceptVersions("in the backups");
+        responses.assertSectionsMatchExceptVersions("always", "in the backups");
         responses.assertLargeMapUpdatesAndChangeFeedWork();
     }
 
@@ -235,8 +243,104 @@ class ReleasedVersionsTest {
         responses.assertLargeMapUpdatesAndChangeFeedWork();
     }
 
+    /**
+     * The directories were captured after {@code kill -9}. They have row checksums, data that is
+     * only in the commit logs, expiring maps, touched values, a fencing floor and access tokens.
+     */
+    @Test
+    void dataDirectoriesOfVersion050OpenWithAllData() throws Exception {
+        unpack("0.5.0");
+
+        assertMembersOfVersion050("data", "after the backups");
+    }
+
+    @Test
+    @Tag("ci")
+    void backupsOfVersion050AreRestoredCompletely() throws Exception {
+        unpack("0.5.0");
+        restore();
+
+        assertMembersOfVersion050("restored", "in the backups");
+    }
+
+    private void assertMembersOfVersion050(String directory, String section) throws Exception {
+        RecordedResponses responses = new RecordedResponses(dir, start(directory));
+        responses.useAdminToken();
+        responses.assertSectionsMatch("always", section, "tokens", "same members");
+        responses.assertOverwritesExpiringMapsAndChangeFeedWork();
+        responses.assertFencingTokenIncreases();
+        responses.assertNoCorruption(dir.resolve(directory));
+    }
+
+    /** The nodes were killed during a network partition, after writes and touches on both sides. */
+    @Test
+    @Tag("ci")
+    void twoRegionsOfVersion050OpenAndConverge() throws Exception {
+        unpack("0.5.0");
+
+        RecordedResponses responses =
+                new RecordedResponses(dir, start("regions", 3, 2, HTTP_PORT_OF_050));
+
+        responses.awaitSectionMatches("regions");
+        responses.assertSectionsMatch("regions");
+        responses.assertNoCorruption(dir.resolve("regions"));
+    }
+
+    /** The node was killed when only some rows of 0.4.0 had their checksums. */
+    @Test
+    @Tag("ci")
+    void checksumBackfillOfVersion050IsCompleted() throws Exception {
+        unpack("0.5.0");
+
+        RecordedResponses responses = new RecordedResponses(dir, startOneNode("backfill"));
+
+        responses.assertDigestsMatch("backfill");
+        responses.assertNoCorruption(dir.resolve("backfill"));
+    }
+
+    /** The incomplete backup was taken in an isolated region. */
+    @Test
+    @Tag("ci")
+    void completeAndIncompleteClusterBackupsOfVersion050AreRestored() throws Exception {
+        unpack("0.5.0");
+        List<String> urls = startOneNode("restored");
+        RecordedResponses responses = new RecordedResponses(dir, urls);
+        responses.useAdminToken();
+        String url = "--url=" + urls.getFirst();
+        String work = "--work=" + dir.resolve("progress");
+        String token =
+                "--token-file=" + Files.writeString(dir.resolve("token"), responses.adminToken());
+
+        CliResult.run("restore-all", dir + "/backup", "--tokens", work, url, token).assertSuccess();
+        CliResult incomplete =
+                CliResult.run(
+                        "restore-all", dir + "/incomplete", "--bucket=notes", work, url, token);
+
+        assertThat(incomplete.status()).as(incomplete.err()).isEqualTo(1);
+        responses.assertSectionsMatchExceptVersions(
+                "incomplete", "always", "in the backups", "tokens");
+        responses.assertOverwritesExpiringMapsAndChangeFeedWork();
+        responses.assertFencingTokenIncreases();
+        responses.assertNoCorruption(dir.resolve("restored"));
+    }
+
+    @Test
+    @Tag("ci")
+    void exportOfVersion050IsImportedCompletely() throws Exception {
+        unpack("0.5.0");
+        List<String> urls = startOneNode("imported");
+
+        CliResult.run("import-all", dir + "/dump", "--url", urls.getFirst()).assertSuccess();
+
+        RecordedResponses responses = new RecordedResponses(dir, urls);
+        responses.assertSectionsMatchExceptVersions("always", "in the backups");
+        responses.assertOverwritesExpiringMapsAndChangeFeedWork();
+        responses.assertNoCorruption(dir.resolve("imported"));
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0"})
+    @Tag("ci")
+    @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0"})
     void anExportFromReleasedBackupsHasTheKeysOfTheReleasedExport(String version)
             throws IOException {
         unpack(version);
@@ -275,19 +379,23 @@ class ReleasedVersionsTest {
 
     /** Starts three nodes on the directory, and returns their URLs. */
     private List<String> start(String directory) throws StartException, InterruptedException {
-        return start(directory, 1, NodeUnderTest.freePorts(3).getFirst());
+        return start(directory, 3, 1, NodeUnderTest.freePorts(3).getFirst());
     }
 
-    /** Starts three nodes in each region. */
-    private List<String> start(String directory, int regions, int firstPort)
+    private List<String> startOneNode(String directory)
+            throws StartException, InterruptedException {
+        return start(directory, 1, 1, NodeUnderTest.freePorts(1).getFirst());
+    }
+
+    private List<String> start(String directory, int nodesPerRegion, int regions, int firstPort)
             throws StartException, InterruptedException {
         LocalCluster cluster =
                 new LocalCluster(
-                        3,
+                        nodesPerRegion,
                         regions,
                         firstPort,
                         dir.resolve(directory),
-                        Settings.defaults(),
+                        Settings.from(new SettingSources().flag(Setting.STORAGE_RESERVE, "0")),
                         new HostContext(1, "test", crashes::add));
         clusters.add(cluster);
         cluster.start();

@@ -4,6 +4,9 @@ package coterie.replication.membership.metadata;
  * The release whose features and formats a cluster uses. It rises once every member runs a newer
  * release without {@code upgrade.hold}, or an operator finalizes the upgrade. It never falls. Older
  * releases can then neither join the cluster nor open its data directories.
+ *
+ * <p>All these versions are released, so their formats are frozen. A new format needs a new
+ * version.
  */
 public enum ClusterVersion {
     /** Ordinary keys and ring changes of one member. */
@@ -20,7 +23,7 @@ public enum ClusterVersion {
     /** Adds regions, compressed values, patches of maps and multi-attribute index keys. */
     V0_4(6, 5),
 
-    /** Shared by all format changes since 0.4.0. */
+    /** Adds row checksums, touches, expiring maps, health reports and the backup role. */
     V0_5(7, 6);
 
     /** The version of this build. */
