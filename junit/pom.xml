@@ -146,5 +146,42 @@
                 </plugins>
             </build>
         </profile>
+        <profile>
+            <id>ci</id>
+            <build>
+                <plugins>
+                    <!-- Tests written against a release must still compile and link. Its jar omits server.zip. -->
+                    <plugin>
+                        <groupId>com.github.siom79.japicmp</groupId>
+                        <artifactId>japicmp-maven-plugin</artifactId>
+                        <version>0.27.0</version>
+                        <configuration>
+                            <parameter>
+                                <onlyModified>true</onlyModified>
+                                <ignoreMissingOldVersion>false</ignoreMissingOldVersion>
+                                <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+                                <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+                            </parameter>
+                        </configuration>
+                        <executions>
+                            <execution>
+                                <id>0.5.0</id>
+                                <phase>verify</phase>
+                                <goals>
+                                    <goal>cmp</goal>
+                                </goals>
+                                <configuration>
+                                    <oldVersion>
+                                        <file>
+                                            <path>${project.basedir}/src/test/released/coterie-junit-0.5.0.jar</path>
+                                        </file>
+                                    </oldVersion>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
     </profiles>
 </project>
