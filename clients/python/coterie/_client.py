@@ -6,10 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Literal, TypeVar
 
-import httpx
-
 from ._buckets import Bucket, MapBucket, StrongBucket
-from ._connections import Connections
 from ._nodes import Node, NodeSelector
 from ._transport import Transport
 from ._values import JSON, Codec
@@ -34,7 +31,7 @@ class Options:
 
 
 class Coterie:
-    """A thread-safe client for the nodes at `urls`. Create one in each process, share it, and close it at the end.
+    """A client for the nodes at `urls`. Create one, share it among threads and forks, and close it at the end.
 
     A request has up to `attempts` attempts of `timeout` seconds each. The client stays in `region`, which defaults to
     that of the first ready node.
@@ -59,11 +56,13 @@ class Coterie:
             raise ValueError(f"timeout is {timeout} and attempts is {attempts}, but both must be positive")
         if token and not re.fullmatch("[!-~]+", token := token.strip()):
             raise ValueError("the access token must consist of visible ASCII characters")
-        connections = Connections(tls or ssl.create_default_context())
-        http = httpx.Client(transport=connections, trust_env=False)
-        nodes = NodeSelector([Node(url, http) for url in urls], region, fail_over_to_other_regions)
-        headers = {"Authorization": f"Bearer {token}"} if token else {}
-        self._transport = Transport(http, connections, nodes, headers, timeout, attempts)
+        self._transport = Transport(
+            tls or ssl.create_default_context(),
+            lambda http: NodeSelector([Node(url, http) for url in urls], region, fail_over_to_other_regions),
+            {"Authorization": f"Bearer {token}"} if token else {},
+            timeout,
+            attempts,
+        )
 
     def bucket(
         self, name: str, merge: Callable[[T, T], T], *, codec: Codec[T] = JSON, options: Options = Options()
@@ -80,8 +79,8 @@ class Coterie:
         return StrongBucket(self._transport, name, {}, codec)
 
     def close(self) -> None:
-        """Closes the connections. Further requests fail with the code `closed`."""
-        self._transport.http.close()
+        """Closes this process's connections. Further requests fail with the code `closed`."""
+        self._transport.close()
 
     def __enter__(self) -> "Coterie":
         return self

@@ -90,6 +90,10 @@ class NodeSelector:
         self._first_used: Node | None = None
         self._warned = False
 
+    def after_fork(self, http: httpx.Client) -> "NodeSelector":
+        """Returns a selector that stays in the same region, and probes the nodes again."""
+        return NodeSelector([Node(node.url, http) for node in self._nodes], self._own_region(), self._fail_over)
+
     def unidentified(self) -> list[Node]:
         """The nodes whose region is unknown. Call this before `choose`, because a probe may end in between."""
         return [node for node in self._nodes if self.uses_probes and not node.identified]

@@ -1,11 +1,13 @@
 """Retries and hedging."""
 
 import re
-from collections.abc import Callable, Iterator
+import ssl
+from collections.abc import Callable
 from concurrent.futures import FIRST_COMPLETED, Future, wait
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from itertools import count
 from math import inf
+from os import getpid
 from random import uniform
 from time import monotonic, sleep
 
@@ -32,16 +34,45 @@ class Request:
     resend: bool | Callable[[], bool] = False
 
 
-@dataclass(frozen=True)
+class _ProcessState:
+    """What a forked process cannot use: sockets, locks, and the results of threads that it does not have."""
+
+    def __init__(self, tls: ssl.SSLContext, nodes: Callable[[httpx.Client], NodeSelector]) -> None:
+        self.connections = Connections(tls)
+        self.http = httpx.Client(transport=self.connections, trust_env=False)
+        self.nodes = nodes(self.http)
+        self.hedges = HedgeBudget()
+
+
 class Transport:
-    http: httpx.Client
-    connections: Connections
-    nodes: NodeSelector
-    headers: dict[str, str] = field(repr=False)
-    timeout: float
-    attempts: int
-    hedges: HedgeBudget = field(default_factory=HedgeBudget)
-    turns: Iterator[int] = field(default_factory=count)
+    def __init__(
+        self,
+        tls: ssl.SSLContext,
+        nodes: Callable[[httpx.Client], NodeSelector],
+        headers: dict[str, str],
+        timeout: float,
+        attempts: int,
+    ) -> None:
+        self.headers = headers
+        self.timeout = timeout
+        self.attempts = attempts
+        self.turns = count()
+        self.is_closed = False
+        self._tls = tls
+        # Inherited states stay referenced and are never closed, because a daemon may have reused their descriptors.
+        self._states = {getpid(): _ProcessState(tls, nodes)}
+
+    def state(self) -> _ProcessState:
+        """Compares process ids, because a server that forks in C may skip the hooks of `os.register_at_fork`."""
+        if state := self._states.get(getpid()):
+            return state
+        inherited = list(self._states.values())[-1]
+        # setdefault is atomic. A lock could have been held at the fork.
+        return self._states.setdefault(getpid(), _ProcessState(self._tls, inherited.nodes.after_fork))
+
+    def close(self) -> None:
+        self.is_closed = True
+        self.state().http.close()
 
     def send(self, request: Request) -> httpx.Response:
         """Returns a successful response, or a read's 404 for a missing key."""
@@ -50,7 +81,7 @@ class Transport:
             return call.run()
         finally:
             for message in call.sent:
-                self.connections.abort(message)
+                call.state.connections.abort(message)
 
 
 class _Call:
@@ -58,7 +89,8 @@ class _Call:
 
     def __init__(self, transport: Transport, request: Request) -> None:
         self.transport = transport
-        self.nodes = transport.nodes
+        self.state = transport.state()
+        self.nodes = self.state.nodes
         self.request = request
         self.is_read = request.method in ("GET", "HEAD")
         self.is_key_read = self.is_read and request.target.count("/") == 4
@@ -84,7 +116,7 @@ class _Call:
 
     def attempt(self) -> httpx.Response | CoterieError:
         """Returns an error that may be retried, and raises a final one."""
-        if self.transport.http.is_closed:
+        if self.transport.is_closed:
             raise CoterieError("closed", "the client is closed", 0, self.may_have_applied)
         node, probe_failure = self.choose()
         if probe_failure:
@@ -93,7 +125,7 @@ class _Call:
         if (remaining := self.not_before.get(node, 0) - monotonic()) > 0:
             sleep(remaining)
         self.start(node)
-        delay = self.transport.hedges.delay()
+        delay = self.state.hedges.delay()
         while True:
             wait(self.running, min(delay, self.timeout), FIRST_COMPLETED)
             delay = CHECK_INTERVAL
@@ -119,7 +151,7 @@ class _Call:
         raise UnavailableError("unreachable", self.nodes.describe_regions(), 0, self.may_have_applied)
 
     def start(self, node: Node) -> None:
-        http, request = self.transport.http, self.request
+        http, request = self.state.http, self.request
         headers = self.transport.headers | request.headers
         message = http.build_request(
             request.method,
@@ -142,7 +174,7 @@ class _Call:
         other = self.nodes.choose(self.turn, self.tried)
         if not other or other in unusable or other.is_down() or self.not_before.get(other, 0) > monotonic():
             return
-        if self.may_resend(0) if frozen else self.transport.hedges.try_hedge():
+        if self.may_resend(0) if frozen else self.state.hedges.try_hedge():
             self.start(other)
 
     def finish(self, future: Future[httpx.Response]) -> httpx.Response | CoterieError:
@@ -153,7 +185,7 @@ class _Call:
             return self.on_failure(node, cause, not isinstance(cause, (httpx.ConnectError, httpx.ConnectTimeout)))
         node.silent_since = inf
         if self.is_key_read:
-            self.transport.hedges.on_read(monotonic() - started)
+            self.state.hedges.on_read(monotonic() - started)
         status = response.status_code
         if status <= 300:
             return response
