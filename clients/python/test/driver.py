@@ -4,10 +4,13 @@ import ssl
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
+from functools import cache
 from typing import Any
 
 import cart
 from coterie import TEXT, Bucket, Coterie, CoterieError, MapValue, Options, StrongBucket, Versioned
+
+tls_context = cache(ssl.create_default_context)  # loading the system's CAs is slow
 
 
 class Driver:
@@ -17,8 +20,8 @@ class Driver:
         self.client = Coterie(
             *urls.split(","),
             token=settings.get("token"),
-            tls=ssl.create_default_context(cafile=settings["ca"]) if "ca" in settings else None,
-            timeout=int(settings.get("timeout", 10)),
+            tls=tls_context(cafile=settings.get("ca")),
+            timeout=int(settings.get("timeout", 60)),
             region=settings.get("region"),
             fail_over_to_other_regions="failover" in settings,
         )

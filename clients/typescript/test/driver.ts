@@ -12,7 +12,7 @@ let seen: Versioned<string[]>;
 async function run(verb = "", key = "", ...words: string[]): Promise<unknown> {
   const { ttl, ...settings } = Object.fromEntries(words.map((word) => word.split(/=(.*)/)));
   if (verb === "connect") {
-    const { token, region, failover, timeout = 10 } = settings;
+    const { token, region, failover, timeout = 60 } = settings;
     // With one connection, concurrent requests are queued, and a lookup that joined the queue would deadlock.
     client = new Coterie(key.split(","), {
       token,

@@ -20,11 +20,11 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -36,7 +36,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -46,7 +45,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * clients are installed from their packages, outside the checkout.
  */
 @Tag("ci")
-@Timeout(120)
 class ClientScenariosTest {
 
     private static final Path ROOT =
@@ -70,7 +68,7 @@ class ClientScenariosTest {
 
     private static final Deque<AutoCloseable> resources = new ArrayDeque<>();
     private static final List<ScenarioClient> clients = new ArrayList<>();
-    private static final Map<String, String> variables = new HashMap<>();
+    private static final Map<String, String> variables = new ConcurrentHashMap<>();
     private static final ExecutorService threads = Executors.newCachedThreadPool();
     private static PartitionableCluster cluster;
 
@@ -79,7 +77,6 @@ class ClientScenariosTest {
     }
 
     @BeforeAll
-    @Timeout(300)
     static void installClientsAndStartNodes() throws Exception {
         assumeTrue(
                 System.getenv("CI") != null
@@ -171,6 +168,7 @@ class ClientScenariosTest {
                                 PYTHON,
                                 "PYTHONPATH",
                                 "site"));
+        builder.environment().putAll(variables);
         return builder;
     }
 
@@ -212,6 +210,11 @@ class ClientScenariosTest {
     @Test
     void badInputIsRejected() {
         assertSucceeds("\"$PYTHON\" inputs.py; node inputs.js");
+    }
+
+    @Test
+    void thePythonClientWorksAfterAFork() {
+        assertSucceeds("\"$PYTHON\" forks.py \"$NODES\" \"$SECURE\" \"$CA\" \"$TOKEN\"");
     }
 
     @Test

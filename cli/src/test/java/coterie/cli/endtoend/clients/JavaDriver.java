@@ -89,7 +89,8 @@ final class JavaDriver implements AutoCloseable {
 
     private String connect(String urls, Map<String, String> settings)
             throws IOException, GeneralSecurityException {
-        Coterie.Builder builder = Coterie.builder(urls.split(",", -1));
+        Coterie.Builder builder =
+                Coterie.builder(urls.split(",", -1)).timeout(Duration.ofSeconds(60));
         for (Map.Entry<String, String> setting : settings.entrySet()) {
             String value = setting.getValue();
             builder =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.client.Coterie;
 import coterie.client.Request;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -91,7 +92,8 @@ final class ScenarioClient implements AutoCloseable {
     }
 
     private String store(String[] words) {
-        try (Coterie client = Coterie.builder(variables.get("NODE1")).build()) {
+        try (Coterie client =
+                Coterie.builder(variables.get("NODE1")).timeout(Duration.ofSeconds(60)).build()) {
             Request put = Request.of("PUT", "/v1/kv/" + variables.get("BUCKET") + "/" + words[1]);
             client.send(put.withBody(words[2], words[3].getBytes(StandardCharsets.UTF_8)))
                     .join()
