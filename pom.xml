@@ -494,7 +494,8 @@
                 <configuration>
                     <!-- Only Linux has the flag for huge pages, which save a simulation about a seventh of its time. -->
                     <argLine>${jvm.access.flags} -ea -Xms512m -Xmx2g -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m
-                        -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages ${tests.jvm.flags}</argLine>
+                        -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:-UseBASE64Intrinsics
+                        ${tests.jvm.flags}</argLine>
                     <forkCount>${tests.forks}</forkCount>
                     <trimStackTrace>false</trimStackTrace>
                     <systemPropertyVariables>

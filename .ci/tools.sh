@@ -20,6 +20,8 @@ command -v gcc >/dev/null || install gcc libc6-dev
 # The console is tested in a real browser; its types, format and accessibility are checked by tools from npm.
 command -v chromium >/dev/null && command -v chromedriver >/dev/null || install chromium chromium-driver fonts-dejavu-core
 command -v npm >/dev/null || install npm
+# Tests check the Debian unit, and read its system call filter.
+command -v systemd-analyze >/dev/null || install systemd
 # A test restores a data directory with it.
 command -v rsync >/dev/null || install rsync
 # A test runs the manual's Python example.

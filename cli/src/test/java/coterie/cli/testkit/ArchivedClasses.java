@@ -40,8 +40,10 @@ private static final Path DIRECTORY = Path.of("target", "archived-classes").toAb
     /** The archive file. A JVM with a different class path or garbage collector ignores it. */
     public static final Path ARCHIVE = DIRECTORY.resolve("classes.jsa");
 
-    static {
-        try {
+    /** For a JVM that runs for only seconds. Only Linux has the flag for huge pages. */
+public static final List<String> QUICK_START_FLAGS = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=4", "-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages");
+
+static { try {
             if (IS_ENABLED) { createIfOutdated(); }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -56,24 +58,19 @@ private static final Path DIRECTORY = Path.of("target", "archived-classes").toAb
     }
 
     private static List<String> javaCommand(String archiveFlag) {
-        return List.of(
-                ProcessHandle.current().info().command().orElseThrow(),
+        List<String> command = new ArrayList<>(List.of(ProcessHandle.current().info().command().orElseThrow(),
                 "--add-opens=java.base/java.nio=ALL-UNNAMED",
                 "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
                 "--enable-native-access=ALL-UNNAMED",
                 "--sun-misc-unsafe-memory-access=allow",
-                "-Xmx256m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-// Much of the start-up code would be compiled, and never run again.
-"-XX:CompileThresholdScaling=4",
-// Only Linux has the second flag.
-"-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages",
+                "-Xmx256m", "-XX:-UseBASE64Intrinsics",
+                
                 "-Xlog:disable",
                 "-Xlog:all=error,cds*=off,aot*=off:stderr",
                 archiveFlag,
-                "-cp",
-                CLASS_PATH);
+                "-cp", CLASS_PATH));
+command.addAll(1, QUICK_START_FLAGS);
+return List.copyOf(command);
     }
 
     /** Directories are packed, because the JVM archives only classes that come from jars. */

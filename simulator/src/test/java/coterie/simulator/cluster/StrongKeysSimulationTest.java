@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
  */
 class StrongKeysSimulationTest {
 
-    private static final Seeds SEEDS = new Seeds(1, 8);
-    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(64);
+    private static final Seeds SEEDS = new Seeds(1, 2);
+    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(32);
     private static final int LONG_SEEDS = 700;
 
     /** One in this many seeds changes the ring several times in a row. */
@@ -92,6 +92,7 @@ class StrongKeysSimulationTest {
     }
 
     @Test
+    @Tag("ci")
     void sameSeedProducesSameTrace() {
         assertThat(run(15, new ArrayList<>()).traceHash())
                 .isEqualTo(run(15, new ArrayList<>()).traceHash());

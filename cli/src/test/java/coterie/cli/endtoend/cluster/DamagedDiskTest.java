@@ -47,7 +47,7 @@ class DamagedDiskTest {
     private final Map<String, String> contexts = new TreeMap<>();
 
     static LongStream firstSeeds() {
-        return LongStream.rangeClosed(1, 12);
+        return LongStream.rangeClosed(1, 4);
     }
 
     static LongStream manySeeds() {

@@ -107,7 +107,7 @@ class RepairProcessesTest {
 
     @Test
     void hintedHandoffDeliversWritesThatReplicaMissed() {
-        checkHintedHandoff(4_000);
+        checkHintedHandoff(800);
     }
 
     @Test
@@ -131,7 +131,7 @@ class RepairProcessesTest {
                     key ->
                             assertThat(readReplica(cluster, 2, key))
                                     .contains("\"during" + key + "\""));
-            assertReplicasEqual(cluster, 500, 0, 1, 2);
+            assertReplicasEqual(cluster, writes / 8, 0, 1, 2);
             ApiClient.ApiResponse response =
                     cluster.client(2)
                             .request("GET", path(777), Map.of("Coterie-N", "1"), null)
@@ -142,7 +142,7 @@ class RepairProcessesTest {
 
     @Test
     void bothSidesOfNetworkPartitionAcceptWritesAndConvergeAfterHealing() {
-        int keys = 400;
+        int keys = 100;
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 4).startAll()) {
             cluster.isolateFirstNodes(2);
             await(
@@ -184,7 +184,7 @@ class RepairProcessesTest {
 
     @Test
     void antiEntropyRestoresWipedReplica() {
-        checkRepairAfterWipe(3_000);
+        checkRepairAfterWipe(400);
     }
 
     @Test

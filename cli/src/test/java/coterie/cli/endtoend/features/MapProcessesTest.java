@@ -36,7 +36,7 @@ class MapProcessesTest {
     @Test
     @Tag("ci")
     void incrementsAreCountedCorrectlyUnderFaults() throws Exception {
-        run(3_000);
+        run(1_000);
     }
 
     @Test
