@@ -18,7 +18,7 @@ public final class ClassPathLauncher {
                         "--enable-native-access=ALL-UNNAMED",
                         "--sun-misc-unsafe-memory-access=allow",
                         "-Dcoterie.internal.timeout-ms=30000",
-                        "-Xmx256m",
+                        "-Xmx256m", "-XX:-UseBASE64Intrinsics",
                         "-XX:+UseSerialGC",
                         "-XX:TieredStopAtLevel=1",
                         "-Xlog:disable",
