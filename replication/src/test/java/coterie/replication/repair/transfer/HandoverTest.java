@@ -1,5 +1,6 @@
 package coterie.replication.repair.transfer;
 
+import coterie.replication.transport.message.RepairRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ShardFixture;
@@ -105,7 +106,17 @@ class HandoverTest {
     }
 
     @Test
-    void nodeThatReturnsAfterTheChangeHandsOverRecordsThatOnlyItHolds() {
+void aDropWaitsForTheReplyOfEveryNewReplica() {
+storeEverywhere(); joinAndSwitch();
+cluster.setMessageFilter((to, message) -> !(message instanceof RepairRequest.FindMissing && to.equals(ScriptedCluster.id("n4"))));
+
+cluster.advanceRingChange(); cluster.advanceMillis(5_000);
+
+assertThat(cluster.sentBy("n2", RepairReply.Missing.class)).isNotEmpty();
+assertThat(cluster.count(Event.RECORD_DROPPED)).isZero();
+}
+
+@Test void nodeThatReturnsAfterTheChangeHandsOverRecordsThatOnlyItHolds() {
         cluster.advanceMillis(5_000);
         for (int i = 0; i < KEYS.size(); i++) {
             cluster.store(
