@@ -1,6 +1,5 @@
 package coterie.conventions;
 
-import org.junit.jupiter.api.Tag;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
@@ -20,6 +19,7 @@ import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
 import java.nio.Buffer;
 import java.util.Collection;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**

@@ -266,9 +266,12 @@ class DocumentationExamplesTest {
                         .redirectOutput(output.toFile());
         shell.environment().put("COTERIE_CLASSPATH", ArchivedClasses.CLASS_PATH);
         shell.environment().put("COTERIE_URL", "http://" + substitutions.get("127.0.0.1:8101"));
-        
+
         shell.environment()
-                .put("COTERIE_JAVA_OPTS", String.join(" ", ArchivedClasses.QUICK_START_FLAGS) + " -XX:SharedArchiveFile=node.jsa");
+                .put(
+                        "COTERIE_JAVA_OPTS",
+                        String.join(" ", ArchivedClasses.QUICK_START_FLAGS)
+                                + " -XX:SharedArchiveFile=node.jsa");
         shell.environment().put("CURL_HOME", dir.toString());
         try {
             Process process = shell.start();

@@ -36,7 +36,8 @@ class PlainClientTest {
                                         "--hints.enabled=false",
                                         "--anti-entropy.enabled=false")
                                 .startAll();
-                Coterie client = Coterie.builder(cluster.url(0)).timeout(Await.LIMIT).attempts(1).build()) {
+                Coterie client =
+                        Coterie.builder(cluster.url(0)).timeout(Await.LIMIT).attempts(1).build()) {
             List<Coterie> nodes =
                     IntStream.range(0, 3)
                             .mapToObj(node -> client.at(cluster.url(node).replace("http://", "")))
@@ -70,7 +71,13 @@ class PlainClientTest {
     void verifyChecksPlainRequestsAndDeletesTheirKeys(@TempDir Path directory) throws Exception {
         try (EmbeddedCluster cluster = new EmbeddedCluster(directory, 3, new SettingSources())) {
             assertThat(
-                            cluster.run(0, "verify", "--plain", "--no-strong", "--checks=150", "--duration=1h")
+                            cluster.run(
+                                            0,
+                                            "verify",
+                                            "--plain",
+                                            "--no-strong",
+                                            "--checks=150",
+                                            "--duration=1h")
                                     .assertSuccess())
                     .contains("ok      plain writes");
             assertThat(cluster.run(0, "keys", "coterie-verify").assertSuccess()).isEmpty();
@@ -83,10 +90,22 @@ class PlainClientTest {
                 new PartitionableCluster(directory, 1, "--partitions=8", "--upgrade.hold")
                         .startAll()) {
             CliResult plain =
-                    CliResult.run("verify", "--plain", "--checks=150", "--duration=1h", "--url", cluster.url(0));
+                    CliResult.run(
+                            "verify",
+                            "--plain",
+                            "--checks=150",
+                            "--duration=1h",
+                            "--url",
+                            cluster.url(0));
             assertThat(plain.status()).isOne();
             assertThat(plain.err()).contains("upgrade to 0.5.0 is final");
-            CliResult.run("verify", "--no-strong", "--checks=150", "--duration=1h", "--url", cluster.url(0))
+            CliResult.run(
+                            "verify",
+                            "--no-strong",
+                            "--checks=150",
+                            "--duration=1h",
+                            "--url",
+                            cluster.url(0))
                     .assertSuccess();
         }
     }

@@ -147,7 +147,10 @@ public final class ApiServer implements AutoCloseable {
         this.edge = HttpApi.create(vertx, dependencies);
         HttpServer server = edge.createServer(null, this::onConnection);
         this.port =
-                Await.result(server.listen(0, "127.0.0.1").toCompletionStage().toCompletableFuture())
+                Await.result(
+                                server.listen(0, "127.0.0.1")
+                                        .toCompletionStage()
+                                        .toCompletableFuture())
                         .actualPort();
     }
 

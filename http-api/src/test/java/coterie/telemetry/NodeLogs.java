@@ -17,7 +17,9 @@ public final class NodeLogs implements BeforeAllCallback {
     @Override
     public synchronized void beforeAll(ExtensionContext context) {
         Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
-        if (LogsOnFailure.IS_ENABLED && root.getAppender("stderr") instanceof OutputStreamAppender<ILoggingEvent> direct) {
+        if (LogsOnFailure.IS_ENABLED
+                && root.getAppender("stderr")
+                        instanceof OutputStreamAppender<ILoggingEvent> direct) {
             // Uses a new appender, because replacing the existing
             // appender's stream would close standard error.
             OutputStreamAppender<ILoggingEvent> buffered = new OutputStreamAppender<>();

@@ -1,6 +1,5 @@
 package coterie.storage;
 
-import coterie.ring.property.Property;
 import static coterie.storage.MapReplica.adding;
 import static coterie.storage.MapReplica.clearing;
 import static coterie.storage.MapReplica.mergeAll;
@@ -10,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
 import coterie.ring.Key;
+import coterie.ring.property.Property;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapUpdateCodec;

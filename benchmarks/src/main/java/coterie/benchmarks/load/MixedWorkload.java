@@ -3,10 +3,7 @@ package coterie.benchmarks.load;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A random mix of reads and writes. Each write carries the client's latest context for its
- * key.
- */
+/** A random mix of reads and writes. Each write carries the client's latest context for its key. */
 final class MixedWorkload implements Workload {
     private final Mix mix;
     private final KeyDistribution keyDistribution;

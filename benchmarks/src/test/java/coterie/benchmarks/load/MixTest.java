@@ -34,7 +34,11 @@ class MixTest {
     void mergingMixFollowsReadWithWriteOfSameKeyAndContext() {
         Workload client =
                 new MixedWorkload(
-                        Mix.M, _ -> 3, new ClientContexts(4, 1).shared(), Long.MAX_VALUE, new SplittableRandom(1));
+                        Mix.M,
+                        _ -> 3,
+                        new ClientContexts(4, 1).shared(),
+                        Long.MAX_VALUE,
+                        new SplittableRandom(1));
 
         assertThat(client.next()).isEqualTo(ClientOperation.read(3));
         client.onResponse(ClientOperation.read(3), new ServerResponse(300, 1, "context", null));

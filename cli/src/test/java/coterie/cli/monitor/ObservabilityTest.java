@@ -47,7 +47,8 @@ class ObservabilityTest {
 
     private static JsonNode explain(EmbeddedCluster cluster, int node, Request request) {
         String header =
-                Coterie.of(cluster.url(node)).withTimeout(Await.LIMIT)
+                Coterie.of(cluster.url(node))
+                        .withTimeout(Await.LIMIT)
                         .send(request.with("Coterie-Explain", "true"))
                         .join()
                         .successful()
@@ -266,7 +267,8 @@ class ObservabilityTest {
 
     private static String explainRead(String url, String path) {
         return String.valueOf(
-                Coterie.builder(url).timeout(Await.LIMIT)
+                Coterie.builder(url)
+                        .timeout(Await.LIMIT)
                         .attempts(1)
                         .build()
                         .with("Coterie-Explain", "true")

@@ -1,10 +1,10 @@
 package coterie.cli.testkit;
 
-import coterie.ring.await.Await;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.ring.await.Await;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,12 +20,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Creates an AppCDS archive of the classes that a node loads, as the launcher does. The CI tier starts hundreds of processes, and the archive cuts each start-up time by a third. The default tier starts too few for it to pay off. Processes also run without it.
+ * Creates an AppCDS archive of the classes that a node loads, as the launcher does. The CI tier
+ * starts hundreds of processes, and the archive cuts each start-up time by a third. The default
+ * tier starts too few for it to pay off. Processes also run without it.
  */
 public final class ArchivedClasses {
 
     private static final boolean IS_ENABLED = Boolean.getBoolean("tests.class.archive");
-private static final Path DIRECTORY = Path.of("target", "archived-classes").toAbsolutePath();
+    private static final Path DIRECTORY = Path.of("target", "archived-classes").toAbsolutePath();
 
     private static final List<Path> CLASS_PATH_ENTRIES =
             Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, 0))
@@ -41,10 +43,19 @@ private static final Path DIRECTORY = Path.of("target", "archived-classes").toAb
     public static final Path ARCHIVE = DIRECTORY.resolve("classes.jsa");
 
     /** For a JVM that runs for only seconds. Only Linux has the flag for huge pages. */
-public static final List<String> QUICK_START_FLAGS = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=4", "-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages");
+    public static final List<String> QUICK_START_FLAGS =
+            List.of(
+                    "-XX:+UseSerialGC",
+                    "-XX:TieredStopAtLevel=1",
+                    "-XX:CompileThresholdScaling=4",
+                    "-XX:+IgnoreUnrecognizedVMOptions",
+                    "-XX:+UseTransparentHugePages");
 
-static { try {
-            if (IS_ENABLED) { createIfOutdated(); }
+    static {
+        try {
+            if (IS_ENABLED) {
+                createIfOutdated();
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -58,19 +69,23 @@ static { try {
     }
 
     private static List<String> javaCommand(String archiveFlag) {
-        List<String> command = new ArrayList<>(List.of(ProcessHandle.current().info().command().orElseThrow(),
-                "--add-opens=java.base/java.nio=ALL-UNNAMED",
-                "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
-                "--enable-native-access=ALL-UNNAMED",
-                "--sun-misc-unsafe-memory-access=allow",
-                "-Xmx256m", "-XX:-UseBASE64Intrinsics",
-                
-                "-Xlog:disable",
-                "-Xlog:all=error,cds*=off,aot*=off:stderr",
-                archiveFlag,
-                "-cp", CLASS_PATH));
-command.addAll(1, QUICK_START_FLAGS);
-return List.copyOf(command);
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                ProcessHandle.current().info().command().orElseThrow(),
+                                "--add-opens=java.base/java.nio=ALL-UNNAMED",
+                                "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
+                                "--enable-native-access=ALL-UNNAMED",
+                                "--sun-misc-unsafe-memory-access=allow",
+                                "-Xmx256m",
+                                "-XX:-UseBASE64Intrinsics",
+                                "-Xlog:disable",
+                                "-Xlog:all=error,cds*=off,aot*=off:stderr",
+                                archiveFlag,
+                                "-cp",
+                                CLASS_PATH));
+        command.addAll(1, QUICK_START_FLAGS);
+        return List.copyOf(command);
     }
 
     /** Directories are packed, because the JVM archives only classes that come from jars. */
@@ -129,10 +144,12 @@ return List.copyOf(command);
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile())
                         .start();
-        training.onExit().completeOnTimeout(training, Await.LIMIT_MILLIS, TimeUnit.MILLISECONDS).join();
-if (training.destroyForcibly().onExit().join().exitValue() != 0) {
-Files.deleteIfExists(ARCHIVE);
-System.out.println("Continuing without a class archive; see " + log);
-}
+        training.onExit()
+                .completeOnTimeout(training, Await.LIMIT_MILLIS, TimeUnit.MILLISECONDS)
+                .join();
+        if (training.destroyForcibly().onExit().join().exitValue() != 0) {
+            Files.deleteIfExists(ARCHIVE);
+            System.out.println("Continuing without a class archive; see " + log);
+        }
     }
 }

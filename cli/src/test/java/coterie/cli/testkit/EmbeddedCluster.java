@@ -81,7 +81,10 @@ public final class EmbeddedCluster implements AutoCloseable {
     }
 
     public Coterie client() {
-        return Coterie.builder(cluster.urls().toArray(String[]::new)).timeout(Await.LIMIT).attempts(12).build();
+        return Coterie.builder(cluster.urls().toArray(String[]::new))
+                .timeout(Await.LIMIT)
+                .attempts(12)
+                .build();
     }
 
     /** Runs a command against a node. */

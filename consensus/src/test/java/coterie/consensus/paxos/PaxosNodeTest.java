@@ -262,10 +262,9 @@ class PaxosNodeTest {
         fixture.receive(N2, confirmed(first));
         Confirm second = confirmSentTo(N2);
         fixture.nowNanos += 10 * SingleNodeFixture.NANOS_PER_MILLI;
-        fixture.clearRecorded()
-                .receive(N2, confirmed(first));
-assertThat(fixture.notifications).as("after a reply to the earlier round").isEmpty();
-fixture.receive(N3, confirmed(second, PEER_INCARNATION + 1));
+        fixture.clearRecorded().receive(N2, confirmed(first));
+        assertThat(fixture.notifications).as("after a reply to the earlier round").isEmpty();
+        fixture.receive(N3, confirmed(second, PEER_INCARNATION + 1));
 
         assertThat(fixture.notifications)
                 .containsExactly(

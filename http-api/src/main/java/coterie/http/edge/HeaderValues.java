@@ -13,8 +13,7 @@ public final class HeaderValues {
     public static final CharSequence TIMEOUT_MS = HttpHeaders.createOptimized("Coterie-Timeout-Ms");
 
     /** The property is for tests of whole nodes, which must also pass on an overloaded machine. */
-    static final int DEFAULT_TIMEOUT_MS =
-            Integer.getInteger("coterie.internal.timeout-ms", 5_000);
+    static final int DEFAULT_TIMEOUT_MS = Integer.getInteger("coterie.internal.timeout-ms", 5_000);
 
     public static final int MAX_TIMEOUT_MS = 60_000;
 

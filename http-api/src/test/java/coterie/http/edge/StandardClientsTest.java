@@ -1,6 +1,5 @@
 package coterie.http.edge;
 
-import org.junit.jupiter.api.parallel.Isolated;
 import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,6 +16,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
 /** Requests as HTTP libraries, browsers and proxies send them. */

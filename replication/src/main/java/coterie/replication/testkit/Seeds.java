@@ -11,11 +11,12 @@ public record Seeds(long first, long last) implements Iterable<Long> {
     private static final Pattern RANGE = Pattern.compile("(\\d{1,18})(?:\\.\\.(\\d{1,18}))?");
 
     /**
-     * The seeds of a long-running test: the range in {@code -Dseeds=FIRST..LAST}, or by default {@code count} seeds, which start at {@code -Dseeds.first} or at 1.
+     * The seeds of a long-running test: the range in {@code -Dseeds=FIRST..LAST}, or by default
+     * {@code count} seeds, which start at {@code -Dseeds.first} or at 1.
      */
     public static Seeds fromPropertyOrFirst(long count) {
         long first = parse(System.getProperty("seeds.first", "1")).first();
-return parse(System.getProperty("seeds", first + ".." + (first + count - 1)));
+        return parse(System.getProperty("seeds", first + ".." + (first + count - 1)));
     }
 
     /** Parses {@code FIRST..LAST}, or a single seed. */
@@ -37,10 +38,15 @@ return parse(System.getProperty("seeds", first + ".." + (first + count - 1)));
         return new Seeds(last + 1, end);
     }
 
-    /** Whether a test runs this seed twice to check determinism: the first, and every tenth after it. */
-public boolean isReplayed(long seed) { return (seed - first) % 10 == 0; }
+    /**
+     * Whether a test runs this seed twice to check determinism: the first, and every tenth after
+     * it.
+     */
+    public boolean isReplayed(long seed) {
+        return (seed - first) % 10 == 0;
+    }
 
-public long count() {
+    public long count() {
         return last - first + 1;
     }
 

@@ -1,11 +1,9 @@
 package coterie.replication.quorum;
 
-import coterie.ring.golden.ExposingSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.testkit.Seeds;
-import java.util.OptionalLong;
-import java.util.stream.LongStream;
+import coterie.ring.golden.ExposingSeed;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,6 +56,9 @@ class SessionSimulationTest {
             names = "NONE")
     @Tag("ci")
     void checkerDetectsEachInjectedFault(SessionSimulation.InjectedFault fault) {
-        ExposingSeed.find("session." + fault, LONG_SEEDS, seed -> !new SessionSimulation(seed, fault).run().violations().isEmpty());
+        ExposingSeed.find(
+                "session." + fault,
+                LONG_SEEDS,
+                seed -> !new SessionSimulation(seed, fault).run().violations().isEmpty());
     }
 }

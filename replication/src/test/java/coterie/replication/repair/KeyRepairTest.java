@@ -19,8 +19,11 @@ class KeyRepairTest {
     void keyIsRepairedOnlyIfThePeerStoresIt(boolean isRejected, KeyRepair.Outcome expected) {
         Key key = ShardFixture.key(0);
         fixture.storeAll(fixture.n1(), List.of(key));
-        fixture.rewriteMessagesFromN2(message -> isRejected && message instanceof PeerReply.Stored stored
-            ? new PeerReply.Refused(stored.id(), stored.epoch(), PeerReply.Reason.OVERLOADED) : message);
+        fixture.rewriteMessagesFromN2(message ->
+                isRejected && message instanceof PeerReply.Stored stored
+                        ? new PeerReply.Refused(
+                                stored.id(), stored.epoch(), PeerReply.Reason.OVERLOADED)
+                        : message);
         List<KeyRepair.Outcome> outcomes = new ArrayList<>();
 
         new KeyRepair(fixture.n1().newRepairContext(), key, ShardFixture.N2, outcomes::add).start();

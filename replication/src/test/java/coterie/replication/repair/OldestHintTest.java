@@ -1,12 +1,12 @@
 package coterie.replication.repair;
 
-import coterie.replication.transport.message.RepairRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ShardFixture;
 import coterie.replication.repair.hint.HintAges;
 import coterie.replication.shard.Event;
 import coterie.replication.transport.message.Gossip;
+import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.ReplicatedRecord;
@@ -110,24 +110,29 @@ class OldestHintTest {
     }
 
     @Test
-void proposerKeepsATombstoneThatAnotherReplicaCannotPurge() {
-int proposals = 0;
-for (NodeId informed : List.of(ShardFixture.N1, ShardFixture.N2)) {
-ShardFixture cluster = clusterWithVerifiedTombstone();
-// Only this node learns that no member has hints.
-TombstoneCollector collector = (informed.equals(ShardFixture.N1) ? cluster.n1() : cluster.n2()).shard().tombstoneCollector();
-for (int second = 0; second < 120; second++) {
-for (NodeId member : List.of(ShardFixture.N1, ShardFixture.N2)) { collector.onOldestHintReported(member, cluster.nowNanos(), HintAges.NO_HINTS); }
-cluster.advanceMillis(1_000);
-}
+    void proposerKeepsATombstoneThatAnotherReplicaCannotPurge() {
+        int proposals = 0;
+        for (NodeId informed : List.of(ShardFixture.N1, ShardFixture.N2)) {
+            ShardFixture cluster = clusterWithVerifiedTombstone();
+            // Only this node learns that no member has hints.
+            TombstoneCollector collector =
+                    (informed.equals(ShardFixture.N1) ? cluster.n1() : cluster.n2())
+                            .shard()
+                            .tombstoneCollector();
+            for (int second = 0; second < 120; second++) {
+                for (NodeId member : List.of(ShardFixture.N1, ShardFixture.N2)) {
+                    collector.onOldestHintReported(member, cluster.nowNanos(), HintAges.NO_HINTS);
+                }
+                cluster.advanceMillis(1_000);
+            }
 
-assertThat(cluster.count(Event.TOMBSTONE_PURGED)).isZero();
-proposals += cluster.sentBy(informed, RepairRequest.CollectTombstones.class).size();
-}
-assertThat(proposals).isPositive();
-}
+            assertThat(cluster.count(Event.TOMBSTONE_PURGED)).isZero();
+            proposals += cluster.sentBy(informed, RepairRequest.CollectTombstones.class).size();
+        }
+        assertThat(proposals).isPositive();
+    }
 
-private static void reportHintAges(ShardFixture cluster, long secondNodeAgeMillis) {
+    private static void reportHintAges(ShardFixture cluster, long secondNodeAgeMillis) {
         for (ShardFixture.FixtureNode node : List.of(cluster.n1(), cluster.n2())) {
             TombstoneCollector collector = node.shard().tombstoneCollector();
             collector.onOldestHintReported(ShardFixture.N1, cluster.nowNanos(), HintAges.NO_HINTS);

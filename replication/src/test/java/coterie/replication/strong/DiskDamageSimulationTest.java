@@ -1,11 +1,11 @@
 package coterie.replication.strong;
 
-import coterie.ring.golden.ExposingSeed;
-import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import coterie.replication.testkit.Seeds;
+import coterie.ring.golden.ExposingSeed;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,9 +23,14 @@ class DiskDamageSimulationTest {
 
     @Test
     void damagedDiskMisleadsNoClientOrReplica() {
-        run(new Seeds(1, 4), DiskDamageSimulation.Fault.NONE); }
+        run(new Seeds(1, 4), DiskDamageSimulation.Fault.NONE);
+    }
 
-@Test @Tag("ci") void damagedDiskMisleadsNoClientOrReplicaForCiSeeds() { run(new Seeds(5, 20), DiskDamageSimulation.Fault.NONE); }
+    @Test
+    @Tag("ci")
+    void damagedDiskMisleadsNoClientOrReplicaForCiSeeds() {
+        run(new Seeds(5, 20), DiskDamageSimulation.Fault.NONE);
+    }
 
     @Test
     @Tag("long")
@@ -38,8 +43,13 @@ class DiskDamageSimulationTest {
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     @Tag("ci")
     void plantedFaultIsFound(DiskDamageSimulation.Fault fault) {
-        long exposing = ExposingSeed.find("disk." + fault, 300, seed -> catchThrowable(() -> run(new Seeds(seed, seed), fault)) != null);
+        long exposing =
+                ExposingSeed.find(
+                        "disk." + fault,
+                        300,
+                        seed -> catchThrowable(() -> run(new Seeds(seed, seed), fault)) != null);
 
-assertThatThrownBy(() -> run(new Seeds(exposing, exposing), fault)).hasMessageContaining("[wrong ");
+        assertThatThrownBy(() -> run(new Seeds(exposing, exposing), fault))
+                .hasMessageContaining("[wrong ");
     }
 }

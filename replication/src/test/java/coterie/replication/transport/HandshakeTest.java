@@ -260,7 +260,8 @@ class HandshakeTest {
         PeerTransport n1 = fixture.start(settingsWithRunId(N1, 1), listener);
         PeerTransport n2 = fixture.start(settingsWithRunId(N2, 2), new RecordingPeerListener());
         listener.waitFor("connected n2");
-        Await.until("n1 has accepted the connection", () -> n1.statistics().incomingConnections() == 1);
+        Await.until(
+                "n1 has accepted the connection", () -> n1.statistics().incomingConnections() == 1);
 
         try (RawPeer duplicate = new RawPeer(fixture.address(N1))) {
             assertThat(duplicate.sendHello(settingsWithRunId(N2, 3), settingsWithRunId(N1, 1)))
@@ -396,7 +397,9 @@ class HandshakeTest {
                         fixture.settings(OTHER_CLUSTER_ID, N2, TransportFixture.LIMITS),
                         new RecordingPeerListener());
         listener.waitFor("disconnected n2");
-        Await.until("both nodes have rejected twice", () -> rejections(local) > 1 && rejections(remote) > 1);
+        Await.until(
+                "both nodes have rejected twice",
+                () -> rejections(local) > 1 && rejections(remote) > 1);
         assertThat(remote.statistics().rejectedHandshakes().get(RejectionReason.OTHER_CLUSTER))
                 .isGreaterThan(1);
         assertThat(local.statistics().outgoingConnections()).isZero();

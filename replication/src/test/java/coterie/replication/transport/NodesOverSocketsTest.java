@@ -86,12 +86,14 @@ class NodesOverSocketsTest {
     private static void awaitConnected(StartedNode node, int peers) throws Exception {
         // Being connected is not enough: until a peer has replied to a ping, requests use fallbacks
         // instead of it.
-        Await.until("the peers are connected", () ->
-                node.transport().peers().stream()
-                                .filter(PeerStatus::connected)
-                                .filter(peer -> node.node().isReachable(peer.id()))
-                                .count()
-                        == peers);
+        Await.until(
+                "the peers are connected",
+                () ->
+                        node.transport().peers().stream()
+                                        .filter(PeerStatus::connected)
+                                        .filter(peer -> node.node().isReachable(peer.id()))
+                                        .count()
+                                == peers);
     }
 
     private static StorageEngine engine(ShardLoop shard) {

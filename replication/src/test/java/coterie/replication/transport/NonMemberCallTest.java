@@ -249,7 +249,8 @@ class NonMemberCallTest {
 
     private boolean isRequestServed() throws Exception {
         Future<byte[]> call = send("request");
-        Await.until("the call ends or arrives", () -> call.isComplete() || !receivedRequests.isEmpty());
+        Await.until(
+                "the call ends or arrives", () -> call.isComplete() || !receivedRequests.isEmpty());
         if (call.isComplete()) {
             return false;
         }

@@ -77,12 +77,14 @@ class PeerAuthenticatorTest {
                             new RecordingPeerListener());
             fixture.start(
                     fixture.settings(N2).withAuthenticator(second), new RecordingPeerListener());
-            Await.until("the peer is rejected", () ->
-                    n1.peers().getFirst().rejection() == RejectionReason.UNTRUSTED
-                            && n1.statistics()
-                                            .rejectedHandshakes()
-                                            .getOrDefault(RejectionReason.UNTRUSTED, 0L)
-                                    > 0);
+            Await.until(
+                    "the peer is rejected",
+                    () ->
+                            n1.peers().getFirst().rejection() == RejectionReason.UNTRUSTED
+                                    && n1.statistics()
+                                                    .rejectedHandshakes()
+                                                    .getOrDefault(RejectionReason.UNTRUSTED, 0L)
+                                            > 0);
             assertThat(n1.statistics().incomingConnections()).isZero();
             assertThat(n1.statistics().outgoingConnections()).isZero();
         }

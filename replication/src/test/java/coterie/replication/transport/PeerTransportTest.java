@@ -146,8 +146,7 @@ class PeerTransportTest {
         for (ShardLoop shard : n1.shards()) {
             shard.mailbox().post(() -> shard.environment().send(N2, ping(shard.index())));
         }
-        List<List<Object>> arrived =
-                List.of(Await.next(threads), Await.next(threads));
+        List<List<Object>> arrived = List.of(Await.next(threads), Await.next(threads));
         List<List<Object>> expected = new ArrayList<>();
         for (ShardLoop shard : n2.shards()) {
             BlockingQueue<Thread> thread = new LinkedBlockingQueue<>();

@@ -52,5 +52,4 @@ class RecordingPeerListener implements PeerListener {
             next = nextConnectionEvent();
         }
     }
-
 }

@@ -247,9 +247,11 @@ class TransportMembershipTest {
         for (ShardLoop loop : n1.shards()) {
             assertThat(connections(loop)).isEmpty();
         }
-        Await.until("all connections are closed", () ->
-                n1.statistics().outgoingConnections() == 0
-                        && n1.statistics().incomingConnections() == 0);
+        Await.until(
+                "all connections are closed",
+                () ->
+                        n1.statistics().outgoingConnections() == 0
+                                && n1.statistics().incomingConnections() == 0);
         n1.setMembers(members(N1, N2), Set.of());
         listener1.waitFor("connected n2");
         send(n1, 1, N2, ping(9));

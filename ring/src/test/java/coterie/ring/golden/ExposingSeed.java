@@ -31,7 +31,8 @@ public final class ExposingSeed {
         }
         for (long seed = 1; seed <= lastSeed; seed++) {
             if (seed != stored && isExposed.test(seed)) {
-                System.out.println("To skip this search, store in " + FILE + ": " + fault + "=" + seed);
+                System.out.println(
+                        "To skip this search, store in " + FILE + ": " + fault + "=" + seed);
                 return seed;
             }
         }

@@ -34,16 +34,25 @@ final class RecentOutput extends OutputStream {
     }
 
     /** The number of bytes that have ever been written. */
-long position() { lock.lock(); try { return written; } finally { lock.unlock(); } }
+    long position() {
+        lock.lock();
+        try {
+            return written;
+        } finally {
+            lock.unlock();
+        }
+    }
 
-/** Returns the text that was written after the position. */
-String since(long position) {
+    /** Returns the text that was written after the position. */
+    String since(long position) {
         lock.lock();
         try {
             long start = Math.max(position, written - buffer.length);
-byte[] kept = new byte[(int) (written - start)];
-for (int i = 0; i < kept.length; i++) { kept[i] = buffer[(int) ((start + i) % buffer.length)]; }
-long dropped = start - position;
+            byte[] kept = new byte[(int) (written - start)];
+            for (int i = 0; i < kept.length; i++) {
+                kept[i] = buffer[(int) ((start + i) % buffer.length)];
+            }
+            long dropped = start - position;
             String text = new String(kept, UTF_8);
             return dropped == 0 ? text : "[" + dropped + " earlier bytes omitted]\n" + text;
         } finally {

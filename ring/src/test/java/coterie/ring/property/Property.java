@@ -14,10 +14,8 @@ public final class Property {
 
     private static final long FIRST_SEED = Long.getLong("seeds.first", 0xC0_7E_21EL);
 
-/** The share of each property's examples that is checked. The long tier checks all. */
-private static final int PERCENT = Integer.getInteger("property.percent", 20);
-
-
+    /** The share of each property's examples that is checked. The long tier checks all. */
+    private static final int PERCENT = Integer.getInteger("property.percent", 20);
 
     private Property() {}
 
@@ -34,8 +32,8 @@ private static final int PERCENT = Integer.getInteger("property.percent", 20);
     }
 
     /**
-     * Checks the assertion on this tier's share of the examples, which are the same on every run. If
-     * {@value #SEED} is set, checks only that example.
+     * Checks the assertion on this tier's share of the examples, which are the same on every run.
+     * If {@value #SEED} is set, checks only that example.
      *
      * @throws AssertionError if an example fails; the message includes the example and how to rerun
      *     it
@@ -53,9 +51,11 @@ private static final int PERCENT = Integer.getInteger("property.percent", 20);
     }
 
     /** Scales the size of a random search, or what it must cover, to the current tier. */
-public static int share(int fullSize) { return Math.toIntExact(Math.ceilDiv((long) fullSize * PERCENT, 100)); }
+    public static int share(int fullSize) {
+        return Math.toIntExact(Math.ceilDiv((long) fullSize * PERCENT, 100));
+    }
 
-// Also catches {@link AssertionError}, which is what AssertJ throws.
+    // Also catches {@link AssertionError}, which is what AssertJ throws.
     @SuppressWarnings("CatchingUnchecked")
     private static <T> void check(long seed, Gen<T> gen, PropertyCheck<? super T> assertion) {
         T example = gen.generate(new SplittableRandom(seed));

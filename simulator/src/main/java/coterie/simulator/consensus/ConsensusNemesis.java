@@ -1,6 +1,5 @@
 package coterie.simulator.consensus;
 
-import java.util.stream.Stream;
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
 import coterie.consensus.LogSlot;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,17 +120,21 @@ final class ConsensusNemesis {
     }
 
     /**
-     * Wipes only one disk at a time, because a majority must remember its votes. An earlier wipe is over once another host knows of the readmission. Never wipes in a
-     * cluster with a single initial member, which would bootstrap a second log.
+     * Wipes only one disk at a time, because a majority must remember its votes. An earlier wipe is
+     * over once another host knows of the readmission. Never wipes in a cluster with a single
+     * initial member, which would bootstrap a second log.
      */
     private void wipe(ConsensusHost host) {
         boolean cooldownElapsed = cluster.time.nanos() - lastWipeNanos > 2 * TIMEOUT_NANOS;
         boolean onlyInitialMember = scenario.initialMembers() == 1;
         Voters voters = voters(cluster.hosts().stream());
-if (wipesLeft > 0
+        if (wipesLeft > 0
                 && !onlyInitialMember
                 && cooldownElapsed
-                && areDisksIntact(voters) && areDisksIntact(voters(cluster.hosts().stream().filter(other -> !other.equals(host)))) && voters.size() >= 3) {
+                && areDisksIntact(voters)
+                && areDisksIntact(
+                        voters(cluster.hosts().stream().filter(other -> !other.equals(host))))
+                && voters.size() >= 3) {
             wipesLeft--;
             lastWipeNanos = cluster.time.nanos();
             host.crash();
@@ -154,8 +158,8 @@ if (wipesLeft > 0
     }
 
     /** The voters according to the running node with the longest log. */
-    private static Voters voters(Stream<ConsensusHost> hosts) { return hosts
-                .filter(ConsensusHost::isUp)
+    private static Voters voters(Stream<ConsensusHost> hosts) {
+        return hosts.filter(ConsensusHost::isUp)
                 .map(ConsensusHost::node)
                 .filter(node -> node != null && !node.isJoining())
                 .max(Comparator.comparing(LogNode::nextSlot))

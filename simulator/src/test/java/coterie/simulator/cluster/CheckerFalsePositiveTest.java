@@ -1,6 +1,5 @@
 package coterie.simulator.cluster;
 
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.Bytes;
@@ -29,6 +28,7 @@ import coterie.storage.ShardTable;
 import coterie.storage.codec.KeyCodec;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Rare but correct behaviour of a cluster, which the simulator's checkers must accept. */

@@ -1,6 +1,5 @@
 package coterie.simulator.cluster;
 
-import coterie.ring.property.Property;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.BucketProperties;
@@ -14,6 +13,7 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Command;
 import coterie.ring.NodeId;
+import coterie.ring.property.Property;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;

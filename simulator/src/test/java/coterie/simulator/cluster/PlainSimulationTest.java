@@ -1,9 +1,9 @@
 package coterie.simulator.cluster;
 
-import coterie.ring.golden.ExposingSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.testkit.Seeds;
+import coterie.ring.golden.ExposingSeed;
 import coterie.simulator.cluster.PlainWorkload.Fault;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,6 +47,7 @@ class PlainSimulationTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void plantedFaultIsDetected(Fault fault) {
-        ExposingSeed.find("plain." + fault, 12, seed -> !new PlainWorkload(seed, fault).run().isEmpty());
+        ExposingSeed.find(
+                "plain." + fault, 12, seed -> !new PlainWorkload(seed, fault).run().isEmpty());
     }
 }

@@ -1,9 +1,9 @@
 package coterie.simulator.cluster;
 
-import coterie.ring.golden.ExposingSeed;
 import static coterie.simulator.cluster.Scenario.MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.ring.golden.ExposingSeed;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -138,10 +138,17 @@ class PlantedFaultTest {
     @MethodSource("faultCases")
     @Tag("ci")
     void plantedFaultViolatesItsRule(FaultCase faultCase) {
-        long exposing = ExposingSeed.find("cluster." + faultCase.fault() + "." + faultCase.rule(), MAX_SEEDS,
- seed -> Simulation.run(faultCase.scenario(seed, faultCase.fault())).violated(faultCase.rule()));
+        long exposing =
+                ExposingSeed.find(
+                        "cluster." + faultCase.fault() + "." + faultCase.rule(),
+                        MAX_SEEDS,
+                        seed ->
+                                Simulation.run(faultCase.scenario(seed, faultCase.fault()))
+                                        .violated(faultCase.rule()));
 
-assertThat(Simulation.run(faultCase.scenario(exposing, PlantedFault.NONE)).violations()).as("seed %d without %s", exposing, faultCase.fault()).isEmpty();
+        assertThat(Simulation.run(faultCase.scenario(exposing, PlantedFault.NONE)).violations())
+                .as("seed %d without %s", exposing, faultCase.fault())
+                .isEmpty();
     }
 
     @Test

@@ -1,16 +1,15 @@
 package coterie.simulator.cluster;
 
-import coterie.ring.golden.ExposingSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.Node;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.Seeds;
+import coterie.ring.golden.ExposingSeed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -126,7 +125,8 @@ class RangeSimulationTest {
     @Test
     @Tag("ci")
     void skippingAKeyWithAnIntentIsDetected() {
-        ExposingSeed.find("range.SKIPS_INTENT", 20, seed -> !runQueue(seed, true).violations().isEmpty());
+        ExposingSeed.find(
+                "range.SKIPS_INTENT", 20, seed -> !runQueue(seed, true).violations().isEmpty());
     }
 
     @Test

@@ -1,10 +1,10 @@
 package coterie.simulator.cluster;
 
-import coterie.ring.golden.ExposingSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.PendingRingChange.Step;
 import coterie.ring.RingChange;
+import coterie.ring.golden.ExposingSeed;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -204,9 +204,14 @@ class RingChangeFaultTest {
     @ParameterizedTest
     @MethodSource("faultCases")
     void plantedFaultViolatesItsRule(FaultCase faultCase) {
-        long exposing = ExposingSeed.find("ring-change." + faultCase.fault() + "." + faultCase.rule(), SEEDS,
- seed -> faultCase.run(seed, faultCase.fault()).violated(faultCase.rule()));
+        long exposing =
+                ExposingSeed.find(
+                        "ring-change." + faultCase.fault() + "." + faultCase.rule(),
+                        SEEDS,
+                        seed -> faultCase.run(seed, faultCase.fault()).violated(faultCase.rule()));
 
-assertThat(faultCase.run(exposing, PlantedFault.NONE).violations()).as("seed %d without %s", exposing, faultCase.fault()).isEmpty();
+        assertThat(faultCase.run(exposing, PlantedFault.NONE).violations())
+                .as("seed %d without %s", exposing, faultCase.fault())
+                .isEmpty();
     }
 }

@@ -19,7 +19,8 @@ class RingChangeSimulationTest {
     private static final int MANY_CHANGES = 50;
 
     @Test
-    void ringChangesViolateNoRule() { assertNoViolations(LogProtocol.PAXOS, SEEDS);
+    void ringChangesViolateNoRule() {
+        assertNoViolations(LogProtocol.PAXOS, SEEDS);
     }
 
     @Test
@@ -33,10 +34,13 @@ class RingChangeSimulationTest {
             Scenario scenario = Scenario.withRingChanges(seed, CHANGES, PlantedFault.NONE);
 
             Simulation.Result result = Simulation.run(scenario);
-            
 
             assertThat(result.violations()).as("seed %d", seed).isEmpty();
-            if (seeds.isReplayed(seed)) { assertThat(Simulation.run(scenario).traceHash()).as("seed %d", seed).isEqualTo(result.traceHash()); }
+            if (seeds.isReplayed(seed)) {
+                assertThat(Simulation.run(scenario).traceHash())
+                        .as("seed %d", seed)
+                        .isEqualTo(result.traceHash());
+            }
             assertThat(result.membership().epoch().value()).isGreaterThan(CHANGES);
         }
     }

@@ -1,6 +1,5 @@
 package coterie.simulator.cluster;
 
-import coterie.ring.property.Property;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.membership.ProposalResult;
@@ -11,6 +10,7 @@ import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
 import coterie.ring.PendingRingChange.Step;
 import coterie.ring.RingChange;
+import coterie.ring.property.Property;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;

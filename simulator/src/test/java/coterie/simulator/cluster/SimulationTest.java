@@ -40,10 +40,13 @@ class SimulationTest {
             Scenario scenario = Scenario.of(seed, 0, shards, PlantedFault.NONE);
 
             Simulation.Result result = Simulation.run(scenario);
-            
 
             assertThat(result.violations()).as("seed %d", seed).isEmpty();
-            if (seeds.isReplayed(seed)) { assertThat(Simulation.run(scenario).traceHash()).as("seed %d", seed).isEqualTo(result.traceHash()); }
+            if (seeds.isReplayed(seed)) {
+                assertThat(Simulation.run(scenario).traceHash())
+                        .as("seed %d", seed)
+                        .isEqualTo(result.traceHash());
+            }
             responses += result.responseCount();
             failures += result.failureCount();
         }

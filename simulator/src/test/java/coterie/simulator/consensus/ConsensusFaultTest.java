@@ -1,8 +1,8 @@
 package coterie.simulator.consensus;
 
-import coterie.ring.golden.ExposingSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.ring.golden.ExposingSeed;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -31,9 +31,12 @@ class ConsensusFaultTest {
     /** A planted fault, and the rule that it must violate. */
     record FaultCase(LogProtocol protocol, ConsensusFault fault, ConsensusRule rule) {
         FaultCase(ConsensusFault fault, ConsensusRule rule) {
-            this(LogProtocol.PAXOS, fault, rule); }
+            this(LogProtocol.PAXOS, fault, rule);
+        }
 
-ConsensusSimulation.Result run(long seed, ConsensusFault plantedFault) { return ConsensusSimulation.run(ConsensusScenario.of(protocol, seed, plantedFault)); }
+        ConsensusSimulation.Result run(long seed, ConsensusFault plantedFault) {
+            return ConsensusSimulation.run(ConsensusScenario.of(protocol, seed, plantedFault));
+        }
     }
 
     static Stream<FaultCase> faultCases() {
@@ -101,10 +104,19 @@ ConsensusSimulation.Result run(long seed, ConsensusFault plantedFault) { return 
     @MethodSource("faultCases")
     @Tag("ci")
     void plantedFaultViolatesItsRule(FaultCase faultCase) {
-        long exposing = ExposingSeed.find("consensus." + faultCase.fault(), SEEDS,
- seed -> faultCase.run(seed, faultCase.fault()).violatedRules().contains(faultCase.rule()));
+        long exposing =
+                ExposingSeed.find(
+                        "consensus." + faultCase.fault(),
+                        SEEDS,
+                        seed ->
+                                faultCase
+                                        .run(seed, faultCase.fault())
+                                        .violatedRules()
+                                        .contains(faultCase.rule()));
 
-assertThat(faultCase.run(exposing, ConsensusFault.NONE).violations()).as("seed %d without the fault", exposing).isEmpty();
+        assertThat(faultCase.run(exposing, ConsensusFault.NONE).violations())
+                .as("seed %d without the fault", exposing)
+                .isEmpty();
     }
 
     @Test

@@ -26,8 +26,6 @@ class ConsensusSimulationTest {
                     LogEvent.GENERATION_ADOPTED,
                     LogEvent.PROPOSALS_FULL);
 
-    
-
     private static final Set<LogEvent> PAXOS_ONLY_EVENTS =
             EnumSet.of(
                     LogEvent.UNADMITTED_VOTE,
@@ -42,7 +40,7 @@ class ConsensusSimulationTest {
     @Tag("consensus")
     void everyRuleHoldsOverManySeeds(LogProtocol protocol) {
         for (long seed : Seeds.fromPropertyOrFirst(LONG_SEEDS)) {
-            
+
             assertThat(
                             ConsensusSimulation.run(
                                             ConsensusScenario.of(
@@ -86,19 +84,26 @@ class ConsensusSimulationTest {
     }
 
     /** Raft and ZAB, which no node runs, get a fifth of the seeds. */
-private static Seeds seedsOf(LogProtocol protocol, Seeds seeds) { return protocol == LogProtocol.PAXOS ? seeds : new Seeds(seeds.first(), seeds.first() + seeds.count() / 5 - 1); }
+    private static Seeds seedsOf(LogProtocol protocol, Seeds seeds) {
+        return protocol == LogProtocol.PAXOS
+                ? seeds
+                : new Seeds(seeds.first(), seeds.first() + seeds.count() / 5 - 1);
+    }
 
-/** Returns the events that occurred. */
+    /** Returns the events that occurred. */
     private static Set<LogEvent> run(LogProtocol protocol, Seeds seeds) {
         Set<LogEvent> observedEvents = EnumSet.noneOf(LogEvent.class);
         long slots = 0;
         for (long seed : seeds) {
             ConsensusScenario scenario = ConsensusScenario.of(protocol, seed, ConsensusFault.NONE);
             ConsensusSimulation.Result result = ConsensusSimulation.run(scenario);
-            
 
             assertThat(result.violations()).as("seed %d: %s", seed, scenario).isEmpty();
-            if (seeds.isReplayed(seed)) { assertThat(ConsensusSimulation.run(scenario).hash()).as("seed %d", seed).isEqualTo(result.hash()); }
+            if (seeds.isReplayed(seed)) {
+                assertThat(ConsensusSimulation.run(scenario).hash())
+                        .as("seed %d", seed)
+                        .isEqualTo(result.hash());
+            }
             observedEvents.addAll(result.events());
             slots += result.slots();
         }

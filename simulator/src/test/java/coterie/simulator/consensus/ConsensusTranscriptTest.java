@@ -1,9 +1,9 @@
 package coterie.simulator.consensus;
 
-import coterie.ring.property.Property;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.golden.Golden;
+import coterie.ring.property.Property;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;

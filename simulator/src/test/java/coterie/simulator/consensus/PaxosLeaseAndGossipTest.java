@@ -1,9 +1,9 @@
 package coterie.simulator.consensus;
 
-import coterie.replication.testkit.Seeds;
-import coterie.ring.property.Property;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.testkit.Seeds;
+import coterie.ring.property.Property;
 import java.util.List;
 import java.util.function.ToIntFunction;
 import java.util.stream.LongStream;
@@ -12,9 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Tests basic Paxos, leases and gossip.
- */
+/** Tests basic Paxos, leases and gossip. */
 class PaxosLeaseAndGossipTest {
     private static final int SEEDS = Property.share(20_000);
 

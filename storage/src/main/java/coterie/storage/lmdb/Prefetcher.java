@@ -92,11 +92,13 @@ final class Prefetcher {
         try {
             result = attempts < MAX_ATTEMPTS ? read.get() : residentView.readBlocking(read);
         } catch (WouldBlockException obstacle) {
-            Runnable load = () -> {
-                // After an error, the blocking read lets LMDB decide, and reports the outcome.
-                int next = tryAwait(obstacle) ? attempts + 1 : MAX_ATTEMPTS;
-                mailbox.post(() -> attempt(read, listener, next));
-            };
+            Runnable load =
+                    () -> {
+                        // After an error, the blocking read lets LMDB decide, and reports the
+                        // outcome.
+                        int next = tryAwait(obstacle) ? attempts + 1 : MAX_ATTEMPTS;
+                        mailbox.post(() -> attempt(read, listener, next));
+                    };
             if (!trySubmit(load)) {
                 droppedReads.increment();
             } else if (attempts == 0) {

@@ -60,7 +60,8 @@ final class CrashTest {
 
     @Test
     @Tag("ci")
-    void noAcknowledgedWriteIsLostAndNoDotIssuedTwiceInCrashes() throws Exception { crashRepeatedly(6, Durability.SYNC);
+    void noAcknowledgedWriteIsLostAndNoDotIssuedTwiceInCrashes() throws Exception {
+        crashRepeatedly(6, Durability.SYNC);
     }
 
     @Test
@@ -75,10 +76,15 @@ final class CrashTest {
     @Tag("long")
     @Tag("storage-crashes")
     void noAcknowledgedWriteIsLostAndNoDotIssuedTwiceInManyCrashes() throws Exception {
-        crashRepeatedly(Integer.getInteger("crashes", 200), Durability.SYNC); }
+        crashRepeatedly(Integer.getInteger("crashes", 200), Durability.SYNC);
+    }
 
-@Test @Tag("long") @Tag("storage-crashes")
-void asyncDurabilityLosesOnlyWritesAfterLastCommitInManyCrashes() throws Exception { crashRepeatedly(20, Durability.ASYNC); }
+    @Test
+    @Tag("long")
+    @Tag("storage-crashes")
+    void asyncDurabilityLosesOnlyWritesAfterLastCommitInManyCrashes() throws Exception {
+        crashRepeatedly(20, Durability.ASYNC);
+    }
 
     @Test
     @Tag("ci")

@@ -64,7 +64,7 @@ final class FileDamageTest {
         ChildProcess child = startChild();
         try {
             long firstSeed = Long.getLong("seeds.first", 1);
-for (long seed = firstSeed; seed < firstSeed + count; seed++) {
+            for (long seed = firstSeed; seed < firstSeed + count; seed++) {
                 SplittableRandom random = new SplittableRandom(seed);
                 int shard = random.nextInt(SampleDirectory.SHARDS);
                 boolean isKilled = random.nextBoolean();

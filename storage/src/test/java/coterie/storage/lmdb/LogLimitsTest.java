@@ -1,6 +1,5 @@
 package coterie.storage.lmdb;
 
-import org.junit.jupiter.api.parallel.Isolated;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.await.Await;
@@ -22,6 +21,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests the limits on unflushed data in the commit log and in memory. */
 @Isolated("finds threads by their names")
@@ -89,7 +89,8 @@ final class LogLimitsTest {
                         store.updateAsync(
                                 LmdbTestStore.key("k" + i), LmdbTestStore.put(VALUE_BYTES));
                 outcomes.add(outcome);
-                Await.until("the write ends or waits", () -> outcome.isDone() || isWaitingForLmdb());
+                Await.until(
+                        "the write ends or waits", () -> outcome.isDone() || isWaitingForLmdb());
             }
             long groupBytes = VALUE_BYTES + 1_000;
             assertThat(EngineInternals.unflushedBytes(store.engine))

@@ -74,8 +74,7 @@ final class SyncOrderTest {
     @Test
     void theLogMarkIsSyncedInTheBackground() throws IOException {
         try (MarkFile mark = new MarkFile(root, Runnable::run)) {
-            assertSteps(() -> mark.write(new byte[1]))
-                    .containsSubsequence("sync .", "sync synced");
+            assertSteps(() -> mark.write(new byte[1])).containsSubsequence("sync .", "sync synced");
         }
     }
 

@@ -148,8 +148,7 @@ class LockCommandTest {
 
         long lastPid = Long.parseLong(Files.readString(file()).strip());
         ProcessHandle.of(lastPid)
-                .ifPresent(
-                        sleep -> assertThat(sleep.onExit()).succeedsWithin(Await.LIMIT));
+                .ifPresent(sleep -> assertThat(sleep.onExit()).succeedsWithin(Await.LIMIT));
     }
 
     @Test

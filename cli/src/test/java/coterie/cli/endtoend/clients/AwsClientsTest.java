@@ -245,10 +245,13 @@ class AwsClientsTest {
         for (int i = 0; i < CLIENTS * ADDS; i++) {
             DynamoDbClient node = nodes.get(i % NODES);
             Runnable request =
-                    () -> counts.add(Integer.valueOf(node.updateItem(add).attributes().get("n").n()));
+                    () ->
+                            counts.add(
+                                    Integer.valueOf(
+                                            node.updateItem(add).attributes().get("n").n()));
             adds.add(
-                    Executors.callable(
-                            () -> await("the add succeeds", () -> succeeds(request, unknownOutcomes))));
+                    Executors.callable(() ->
+                            await("the add succeeds", () -> succeeds(request, unknownOutcomes))));
         }
 
         try (ExecutorService clients = Executors.newFixedThreadPool(CLIENTS)) {

@@ -69,7 +69,11 @@ class DirectRoutingTest {
         try (EmbeddedCluster cluster = new EmbeddedCluster(directory, 6, new SettingSources());
                 Coterie rotating = cluster.client();
                 Coterie direct =
-                        Coterie.builder(cluster.url(0)).timeout(Await.LIMIT).attempts(12).directRouting().build()) {
+                        Coterie.builder(cluster.url(0))
+                                .timeout(Await.LIMIT)
+                                .attempts(12)
+                                .directRouting()
+                                .build()) {
             cluster.awaitClusterId().awaitSafe();
             assertThat(forwardedShare(cluster, rotating, 20)).isGreaterThan(0.25);
             // A stalled machine makes nodes and the client divert writes, so any one round may
@@ -106,7 +110,10 @@ class DirectRoutingTest {
     void aClientWithUrlsOfTwoRegionsUsesOnlyTheMembersOfTheFirst() throws Exception {
         try (EmbeddedCluster cluster = new EmbeddedCluster(directory, 3, 2, new SettingSources());
                 Coterie client =
-                        Coterie.builder(cluster.url(3), cluster.url(0)).timeout(Await.LIMIT).directRouting().build()) {
+                        Coterie.builder(cluster.url(3), cluster.url(0))
+                                .timeout(Await.LIMIT)
+                                .directRouting()
+                                .build()) {
             List<String> used = new ArrayList<>();
             await(
                     "three members are used",
@@ -132,7 +139,11 @@ class DirectRoutingTest {
                         new EmbeddedCluster(
                                 directory, 6, new SettingSources().flag(Setting.PARTITIONS, "64"));
                 Coterie rotating = cluster.client();
-                Coterie direct = Coterie.builder(cluster.url(0)).timeout(Await.LIMIT).directRouting().build()) {
+                Coterie direct =
+                        Coterie.builder(cluster.url(0))
+                                .timeout(Await.LIMIT)
+                                .directRouting()
+                                .build()) {
             cluster.awaitClusterId().awaitSafe();
             for (int round = 0; round < 6; round++) {
                 for (Coterie client :

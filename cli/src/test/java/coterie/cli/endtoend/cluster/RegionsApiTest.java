@@ -109,7 +109,8 @@ class RegionsApiTest {
                                 .err()
                                 .contains("lease"));
 
-        Coterie.of(cluster.url(EAST)).withTimeout(Await.LIMIT)
+        Coterie.of(cluster.url(EAST))
+                .withTimeout(Await.LIMIT)
                 .with(Options.DEFAULT.local())
                 .bucket("split", Codec.BYTES, (first, _) -> first)
                 .update("during", _ -> new byte[1])

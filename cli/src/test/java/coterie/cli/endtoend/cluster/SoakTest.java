@@ -34,7 +34,8 @@ class SoakTest {
 
     @Test
     void guaranteesHoldAndNoResourcesLeak(@TempDir Path directory) throws Exception {
-        RandomGenerator random = new SplittableRandom(Long.getLong("soak.seed", Long.getLong("seeds.first", 1)));
+        RandomGenerator random =
+                new SplittableRandom(Long.getLong("soak.seed", Long.getLong("seeds.first", 1)));
         try (PartitionableCluster cluster =
                         new PartitionableCluster(directory, NODES, "--anti-entropy.interval=1m")
                                 .startAll();

@@ -156,7 +156,12 @@ class CollectionsEndToEndTest {
         try (EmbeddedCluster cluster =
                 new EmbeddedCluster(
                         dir, 1, new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
-            ApiClient api = new ApiClient(Coterie.builder(cluster.url(0)).timeout(Await.LIMIT).attempts(1).build());
+            ApiClient api =
+                    new ApiClient(
+                            Coterie.builder(cluster.url(0))
+                                    .timeout(Await.LIMIT)
+                                    .attempts(1)
+                                    .build());
             for (String[] request : requests) {
                 var response =
                         api.request(

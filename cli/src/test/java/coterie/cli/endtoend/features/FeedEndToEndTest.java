@@ -103,7 +103,13 @@ public class FeedEndToEndTest {
             assertThat(cluster.run(2, "get", "b", "k", "--wait=100ms", "--changed").assertSuccess())
                     .isEqualTo("again");
             assertThat(
-                            cluster.run(0, "verify", "--changes", "--maps", "--checks=150", "--duration=1h")
+                            cluster.run(
+                                            0,
+                                            "verify",
+                                            "--changes",
+                                            "--maps",
+                                            "--checks=150",
+                                            "--duration=1h")
                                     .assertSuccess())
                     .contains("ok      a copy built from the change feed", "ok      maps count");
             cluster.run(0, "drop", "coterie-verify", "--yes").assertSuccess();

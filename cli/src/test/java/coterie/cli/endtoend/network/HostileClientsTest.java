@@ -159,11 +159,7 @@ class HostileClientsTest {
     /** Uses a different source address from the normal client. */
     private static Socket connect(int port) throws IOException {
         Socket socket =
-                new Socket(
-                        InetAddress.getLoopbackAddress(),
-                        port,
-                        TestPorts.loopback(2),
-                        0);
+                new Socket(InetAddress.getLoopbackAddress(), port, TestPorts.loopback(2), 0);
         socket.setSoLinger(true, 0);
         socket.setTcpNoDelay(true);
         return socket;

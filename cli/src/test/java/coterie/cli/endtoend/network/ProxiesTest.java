@@ -112,7 +112,10 @@ class ProxiesTest {
             assertThat(etag)
                     .isEqualTo(
                             (setup == Setup.DOCUMENTED_HAPROXY ? "\"" : "W/\"") + version + "\"");
-            Coterie client = Coterie.of(proxy.url()).withTimeout(Await.LIMIT).with("Accept-Encoding", "gzip");
+            Coterie client =
+                    Coterie.of(proxy.url())
+                            .withTimeout(Await.LIMIT)
+                            .with("Accept-Encoding", "gzip");
             assertThat(client.strongBucket(setup.name(), Codec.BYTES).get("k").join().version())
                     .isEqualTo(version);
             assertThat(status("PUT", key, "y", "If-Match: " + etag)).isEqualTo(204);

@@ -146,7 +146,8 @@ class TlsTest {
             assertThat(cluster.run(2, "token", "list", ca, root).assertSuccess())
                     .contains("shop  certificate  write:carts");
             Coterie client =
-                    Coterie.builder(cluster.url(2)).timeout(Await.LIMIT)
+                    Coterie.builder(cluster.url(2))
+                            .timeout(Await.LIMIT)
                             .trust(directory.resolve("ca.pem"))
                             .token(token)
                             .build();
@@ -170,7 +171,8 @@ class TlsTest {
                 cluster.run(0, "token", "create", "app", "--role=read:carts", ca, root)
                         .assertSuccess();
         try (Coterie client =
-                Coterie.builder(cluster.url(0)).timeout(Await.LIMIT)
+                Coterie.builder(cluster.url(0))
+                        .timeout(Await.LIMIT)
                         .trust(directory.resolve("ca.pem"))
                         .token(token)
                         .directRouting()

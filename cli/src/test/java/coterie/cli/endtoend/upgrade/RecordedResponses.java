@@ -114,8 +114,7 @@ final class RecordedResponses {
 
     /** Requires the data of 0.5.0, which has a bucket with {@code overwrite}, and expiring maps. */
     void assertOverwritesExpiringMapsAndChangeFeedWork() {
-        Map<String, String> all =
-                Map.of("Coterie-R", "all", "Coterie-W", "all");
+        Map<String, String> all = Map.of("Coterie-R", "all", "Coterie-W", "all");
         call(1, "PUT", "/v1/kv/profiles/ann", all, "\"later\"").requireSuccess();
         assertThat(get("/v1/kv/profiles/ann", all).asText()).isEqualTo("later");
 
@@ -123,7 +122,8 @@ final class RecordedResponses {
         assertThat(updateTwice("renewed", increment)).hasToString("{\"counters\":{\"visits\":3}}");
         assertThat(updateTwice("expired", increment)).hasToString("{\"counters\":{\"visits\":1}}");
         String expiry = "/siblings/0/expiresAt";
-        assertThat(get("/v1/siblings/pages/renewed", all).at(expiry).textValue()).startsWith("2102");
+        assertThat(get("/v1/siblings/pages/renewed", all).at(expiry).textValue())
+                .startsWith("2102");
         assertThat(get("/v1/siblings/pages/expired", all).at(expiry).textValue()).isNull();
         assertChangeFeedListsLiveKeys();
     }
@@ -140,7 +140,9 @@ final class RecordedResponses {
         }
     }
 
-    /** A repair could hide a misread. The first scrub adds checksums, and the second checks them. */
+    /**
+     * A repair could hide a misread. The first scrub adds checksums, and the second checks them.
+     */
     void assertNoCorruption(Path data) {
         for (int node = 1; node <= nodes.size(); node++) {
             scrub(node);
@@ -150,8 +152,7 @@ final class RecordedResponses {
                     .filteredOn(line -> line.startsWith("coterie_storage_damaged_records"))
                     .isNotEmpty()
                     .allMatch(line -> line.matches(".* 0(\\.0)?"));
-            assertThat(data.resolve("n" + node))
-                    .isDirectoryNotContaining("glob:**/*corrupt*");
+            assertThat(data.resolve("n" + node)).isDirectoryNotContaining("glob:**/*corrupt*");
         }
     }
 

@@ -1,12 +1,12 @@
 package coterie.replication.repair.transfer;
 
-import coterie.replication.transport.message.RepairRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ShardFixture;
 import coterie.replication.shard.Event;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.RepairReply;
+import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -106,17 +106,22 @@ class HandoverTest {
     }
 
     @Test
-void aDropWaitsForTheReplyOfEveryNewReplica() {
-storeEverywhere(); joinAndSwitch();
-cluster.setMessageFilter((to, message) -> !(message instanceof RepairRequest.FindMissing && to.equals(ScriptedCluster.id("n4"))));
+    void aDropWaitsForTheReplyOfEveryNewReplica() {
+        storeEverywhere();
+        joinAndSwitch();
+        cluster.setMessageFilter((to, message) ->
+                !(message instanceof RepairRequest.FindMissing
+                        && to.equals(ScriptedCluster.id("n4"))));
 
-cluster.advanceRingChange(); cluster.advanceMillis(5_000);
+        cluster.advanceRingChange();
+        cluster.advanceMillis(5_000);
 
-assertThat(cluster.sentBy("n2", RepairReply.Missing.class)).isNotEmpty();
-assertThat(cluster.count(Event.RECORD_DROPPED)).isZero();
-}
+        assertThat(cluster.sentBy("n2", RepairReply.Missing.class)).isNotEmpty();
+        assertThat(cluster.count(Event.RECORD_DROPPED)).isZero();
+    }
 
-@Test void nodeThatReturnsAfterTheChangeHandsOverRecordsThatOnlyItHolds() {
+    @Test
+    void nodeThatReturnsAfterTheChangeHandsOverRecordsThatOnlyItHolds() {
         cluster.advanceMillis(5_000);
         for (int i = 0; i < KEYS.size(); i++) {
             cluster.store(

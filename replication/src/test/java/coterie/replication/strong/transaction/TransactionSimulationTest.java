@@ -1,11 +1,9 @@
 package coterie.replication.strong.transaction;
 
-import coterie.ring.golden.ExposingSeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.testkit.Seeds;
-import java.util.OptionalLong;
-import java.util.stream.LongStream;
+import coterie.ring.golden.ExposingSeed;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,6 +55,9 @@ class TransactionSimulationTest {
     @ParameterizedTest
     @EnumSource(value = TransactionFault.class, mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void everyInjectedFaultIsDetected(TransactionFault fault) {
-        ExposingSeed.find("transaction." + fault, 2_000, seed -> !new TransactionSimulation(seed, fault).run().isEmpty());
+        ExposingSeed.find(
+                "transaction." + fault,
+                2_000,
+                seed -> !new TransactionSimulation(seed, fault).run().isEmpty());
     }
 }
