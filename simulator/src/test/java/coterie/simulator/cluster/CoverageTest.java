@@ -1,5 +1,11 @@
 package coterie.simulator.cluster;
 
+import coterie.ring.golden.ExposingSeed;
+import java.util.stream.Stream;
+import java.util.function.LongFunction;
+import java.util.HashSet;
+import java.util.HashMap;
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.shard.Event;
@@ -51,41 +57,34 @@ class CoverageTest {
 
     @Test
     void fixedSeedsProduceEveryEvent() {
-        Set<Event> missingEvents = EnumSet.allOf(Event.class);
-        missingEvents.removeAll(COVERED_BY_OTHER_TESTS);
-        missingEvents.removeAll(RING_CHANGE_EVENTS);
-        missingEvents.removeAll(STRONG_KEY_EVENTS);
-        missingEvents.removeAll(PLANTED_FAULT_EVENTS);
-        Set<CoverageEvent> missingFailures = EnumSet.allOf(CoverageEvent.class);
-        for (long seed = 1;
-                seed <= SEEDS && !(missingEvents.isEmpty() && missingFailures.isEmpty());
-                seed++) {
-            Simulation.Result result = Simulation.run(Scenario.of(seed, 0, 0, PlantedFault.NONE));
-            missingEvents.removeAll(result.eventCounts().keySet());
-            missingFailures.removeAll(result.coverageEvents());
-        }
-
-        assertThat(missingEvents).isEmpty();
-        assertThat(missingFailures).as("failures that were never injected").isEmpty();
+        Set<Event> events = EnumSet.allOf(Event.class);
+        events.removeAll(COVERED_BY_OTHER_TESTS);
+        events.removeAll(RING_CHANGE_EVENTS);
+        events.removeAll(STRONG_KEY_EVENTS);
+        events.removeAll(PLANTED_FAULT_EVENTS);
+        
+assertReached("event.", seed -> Scenario.of(seed, 0, 0, PlantedFault.NONE), events, EnumSet.allOf(CoverageEvent.class));
     }
 
     @Test
     void fixedSeedsProduceEveryRingChangeEvent() {
-        Set<Event> missingEvents = EnumSet.copyOf(RING_CHANGE_EVENTS);
-        Set<CoverageEvent> missingFailures =
-                EnumSet.of(CoverageEvent.DISK_LOST, CoverageEvent.RECORD_CORRUPTED);
-        for (long seed = 1;
-                seed <= SEEDS && !(missingEvents.isEmpty() && missingFailures.isEmpty());
-                seed++) {
-            Simulation.Result result =
-                    Simulation.run(Scenario.withRingChanges(seed, 4, PlantedFault.NONE));
-            missingEvents.removeAll(result.eventCounts().keySet());
-            missingFailures.removeAll(result.coverageEvents());
-        }
+        assertReached("ring-change-event.", seed -> Scenario.withRingChanges(seed, 4, PlantedFault.NONE), RING_CHANGE_EVENTS, EnumSet.of(CoverageEvent.DISK_LOST, CoverageEvent.RECORD_CORRUPTED));
+}
 
-        assertThat(missingEvents).isEmpty();
-        assertThat(missingFailures).as("failures never injected during ring changes").isEmpty();
-    }
+
+private static void assertReached(String prefix, LongFunction<Scenario> scenarios, Set<Event> events, Set<CoverageEvent> failures) {
+Map<Long, Set<Enum<?>>> reachedBySeed = new HashMap<>();
+for (Enum<?> wanted : Stream.<Enum<?>>concat(events.stream(), failures.stream()).toList()) {
+ExposingSeed.find(prefix + wanted.name(), SEEDS, seed -> reachedBySeed.computeIfAbsent(seed, _ -> reachedIn(scenarios.apply(seed))).contains(wanted));
+}
+}
+
+private static Set<Enum<?>> reachedIn(Scenario scenario) {
+Simulation.Result result = Simulation.run(scenario);
+Set<Enum<?>> reached = new HashSet<>(result.eventCounts().keySet());
+reached.addAll(result.coverageEvents());
+return reached;
+}
 
     @Test
     void nodesDetectContradictoryReplicas() {
