@@ -90,6 +90,7 @@
         <!-- Whether the logs of passing tests are discarded. -->
         <tests.quiet>true</tests.quiet>
         <fuzz.inputs>2000</fuzz.inputs>
+        <packages.skip>false</packages.skip>
     </properties>
 
     <dependencyManagement>
@@ -493,7 +494,7 @@
                 <version>3.6.1</version>
                 <configuration>
                     <!-- Only Linux has the flag for huge pages, which save a simulation about a seventh of its time. -->
-                    <argLine>${jvm.access.flags} -ea -Xms512m -Xmx2g -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m
+                    <argLine>${jvm.access.flags} -ea -Xms1g -Xmx2g -XX:+UseParallelGC -XX:ReservedCodeCacheSize=240m
                         -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:-UseBASE64Intrinsics
                         ${tests.jvm.flags}</argLine>
                     <forkCount>${tests.forks}</forkCount>
@@ -534,10 +535,23 @@
             </properties>
         </profile>
         <profile>
+            <!-- No test of the default tier needs the packages. The next three profiles override this one. -->
+            <id>default-tests</id>
+            <activation>
+                <property>
+                    <name>!skipTests</name>
+                </property>
+            </activation>
+            <properties>
+                <packages.skip>true</packages.skip>
+            </properties>
+        </profile>
+        <profile>
             <!-- The second tier of tests, without the first: mvn verify -Pci -->
             <id>ci</id>
             <properties>
                 <groups>ci</groups>
+                <packages.skip>false</packages.skip>
                 <tests.class.archive>true</tests.class.archive>
                 <excludedGroups>long</excludedGroups>
             </properties>
@@ -553,6 +567,7 @@
             <properties>
                 <excludedGroups>long</excludedGroups>
                 <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+                <packages.skip>false</packages.skip>
             </properties>
         </profile>
         <profile>
@@ -560,6 +575,7 @@
             <id>long</id>
             <properties>
                 <excludedGroups/>
+                <packages.skip>false</packages.skip>
                 <fuzz.inputs>200000</fuzz.inputs>
                 <property.percent>100</property.percent>
                 <tests.jvm.flags/>

@@ -106,6 +106,7 @@
                             <goal>shade</goal>
                         </goals>
                         <configuration>
+                            <skip>${packages.skip}</skip>
                             <outputFile>${project.build.directory}/benchmarks.jar</outputFile>
                             <createDependencyReducedPom>false</createDependencyReducedPom>
                             <transformers>

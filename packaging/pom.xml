@@ -15,6 +15,10 @@
     <properties>
         <maven.install.skip>true</maven.install.skip>
         <maven.deploy.skip>true</maven.deploy.skip>
+        <cyclonedx.skip>${packages.skip}</cyclonedx.skip>
+        <license.skipAddThirdParty>${packages.skip}</license.skipAddThirdParty>
+        <assembly.skipAssembly>${packages.skip}</assembly.skipAssembly>
+        <jdeb.skip>${packages.skip}</jdeb.skip>
     </properties>
 
     <dependencies>

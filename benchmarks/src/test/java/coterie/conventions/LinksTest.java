@@ -16,9 +16,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the links and references in the documentation and the sources resolve. */
+@Tag("ci")
 class LinksTest {
 
     /** Matches a documentation path, unless it is part of a URL. */

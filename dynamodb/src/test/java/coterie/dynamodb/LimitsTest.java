@@ -19,6 +19,7 @@ import java.util.concurrent.FutureTask;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -196,6 +197,7 @@ class LimitsTest {
     }
 
     @Test
+    @Tag("ci")
     void aResponseThatExpandsTooMuchIsRejected() {
         String numbers = "{L:[" + "{N:'1E125'},".repeat(130_000) + "{N:'1'}]}";
         IntStream.range(0, 4).forEach(i -> cluster.callSuccessfully("PutItem", put(i, numbers)));

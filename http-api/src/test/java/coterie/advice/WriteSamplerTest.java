@@ -13,6 +13,7 @@ import coterie.replication.transport.message.WriteRequest;
 import coterie.storage.version.Content;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -78,6 +79,7 @@ class WriteSamplerTest {
     }
 
     @Test
+    @Tag("ci")
     void samplerSlowsDownWithEnoughSamplesAndEvictsOldOnes() {
         while (writeCount < WriteSampler.WARM_UP_SAMPLES) {
             write(2, 1);

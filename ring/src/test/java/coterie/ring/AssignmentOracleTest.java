@@ -6,6 +6,7 @@ import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -50,6 +51,8 @@ class AssignmentOracleTest {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("properties")
     void rebalancingMovesAtMostThreePartitionsMoreThanTheOptimum() {
         Property.forAll(
                 400,

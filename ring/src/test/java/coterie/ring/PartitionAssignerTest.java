@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -98,12 +99,14 @@ class PartitionAssignerTest {
                         extraMoves.add(change.extraMoves());
                     }
                 });
-        assertThat(extraMoves).hasSizeGreaterThan(200);
+        assertThat(extraMoves).hasSizeGreaterThan(Property.share(200));
         assertThat(extraMoves.stream().mapToInt(Integer::intValue).average().orElseThrow())
                 .isLessThan(3);
     }
 
     @Test
+    @Tag("ci")
+    @Tag("properties")
     void extraMovesAreBoundedWhenSpacingIsImpossible() {
         List<Integer> extraMoves = new ArrayList<>();
         forEachChange(

@@ -14,6 +14,7 @@ import coterie.ring.await.Await;
 import coterie.ring.ports.TestPorts;
 import coterie.storage.version.Content;
 import java.util.function.DoublePredicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -181,6 +182,7 @@ class ClientLimitsTest {
     }
 
     @Test
+    @Tag("ci")
     void pipelinedRequestsPauseUntilClientReadsResponses() {
         try (ApiServer api = serverWith(Setting.LIMITS_BYTES, "8MiB");
                 RawClient stalledReader = api.client()) {

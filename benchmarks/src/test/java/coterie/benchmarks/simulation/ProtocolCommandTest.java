@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("ci")
 class ProtocolCommandTest {
     private static final Path PAGE =
             Path.of(
@@ -46,7 +47,6 @@ class ProtocolCommandTest {
     }
 
     @Test
-    @Tag("ci")
     void everyListedScenarioRendersAsTextSvgAndJson() throws Exception {
         Path svg = directory.resolve("a.svg");
         Path json = directory.resolve("a.json");

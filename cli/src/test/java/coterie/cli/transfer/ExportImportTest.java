@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that export followed by import preserves keys and values exactly. */
 @Tag("ci")
+@Tag("properties")
 class ExportImportTest {
 
     private static final List<Charset> CHARSETS = List.copyOf(Charset.availableCharsets().values());

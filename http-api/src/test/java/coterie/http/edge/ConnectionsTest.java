@@ -18,6 +18,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** How a connection handles pipelining clients and slow readers. */
@@ -29,6 +30,7 @@ class ConnectionsTest {
     @AutoClose private final ApiServer api = new ApiServer(3);
 
     @Test
+    @Tag("ci")
     void thousandsOfPipelinedRequestsAreAllServed() {
         String request = "GET /health/live HTTP/1.1\r\nHost: x\r\n\r\n";
         try (RawClient client = api.client()) {

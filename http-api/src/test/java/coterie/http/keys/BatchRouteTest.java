@@ -27,6 +27,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -346,6 +347,7 @@ class BatchRouteTest {
     }
 
     @Test
+    @Tag("ci")
     void batchPausesWhileClientDoesNotRead() {
         api.store.storeLarge("b", "k", 64 << 10);
         try (RawClient client = startBatch(api, lines(1_000, _ -> op("get", "k", "")))) {

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -74,6 +75,7 @@ class LargeRequestTest {
                 "/v1/changes/b",
                 "/v1/kv/c@?prefix=p/&values=true"
             })
+    @Tag("ci")
     void aWorkerRendersALargeRead(String target) {
         api.store.storeLarge("c@", "p/k", BYTES);
         api.feeds.outcome =

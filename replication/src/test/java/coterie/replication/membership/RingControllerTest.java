@@ -327,6 +327,7 @@ class RingControllerTest {
      */
     @Test
     @Tag("ci")
+    @Tag("properties")
     void changesCompleteAndQuorumsIntersectDespiteCrashesPartitionsAndPauses() {
         Property.forAll(
                 40,

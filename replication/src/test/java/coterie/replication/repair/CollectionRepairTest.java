@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Counts the work of repairing a few ordinary keys of a large collection. */
@@ -116,6 +117,7 @@ class CollectionRepairTest {
     }
 
     @Test
+    @Tag("ci")
     void costOfOneDifferingKeyDoesNotGrowWithTheCollection() {
         load(KEYS, _ -> true, _ -> true);
         assertCheap("one key", () -> repairOneKey(KEYS / 2));

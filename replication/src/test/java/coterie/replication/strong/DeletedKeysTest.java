@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -115,6 +116,7 @@ class DeletedKeysTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("ci")
     void costDoesNotGrowWithDeletedKeysThatCannotBePurged(boolean isStrong) {
         Map<String, Long> few = costsWithAMemberDown(isStrong, 200);
         Map<String, Long> many = costsWithAMemberDown(isStrong, MANY);

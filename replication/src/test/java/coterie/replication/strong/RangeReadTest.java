@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -261,6 +262,7 @@ class RangeReadTest {
     }
 
     @Test
+    @Tag("ci")
     void readContinuesPastManyConsecutiveTombstones() {
         assertCorrectOnlyWithoutFault(
                 ClusterVersion.V0_3,

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Within one region, a replica that has missed votes lags until it has caught up. */
@@ -59,6 +60,7 @@ class StrongLagTest {
     }
 
     @Test
+    @Tag("ci")
     void connectedReplicaThatMissesMoreKeysThanAreTrackedCatchesUp() {
         int count = 2 * MissedVotes.MAX_KEYS;
         cluster.disk("n3").fill(true);

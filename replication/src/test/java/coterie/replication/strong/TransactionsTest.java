@@ -41,6 +41,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -303,6 +304,7 @@ class TransactionsTest {
     }
 
     @Test
+    @Tag("ci")
     void maximumSizeValueCanBeReplacedButFiveExceedTheSnapshotLimit() {
         String largest = "x".repeat(StrongRequest.MAX_VALUE_BYTES);
         List.of("a", "b", "c", "d", "e").forEach(key -> putOrDelete(cluster, "n1", key, largest));

@@ -18,6 +18,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class PeerAuthenticatorTest {
@@ -127,6 +128,7 @@ class PeerAuthenticatorTest {
     }
 
     @Test
+    @Tag("ci")
     void nodesAtAdjacentRolloutStepsCanAlwaysConnect() throws Exception {
         TestCertificateAuthority clusterCa = TestCertificateAuthority.named("ours");
         List<PeerAuthenticator> n1Steps = rolloutSteps(clusterCa, "n1");

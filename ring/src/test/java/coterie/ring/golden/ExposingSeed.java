@@ -9,8 +9,9 @@ import java.util.Properties;
 import java.util.function.LongPredicate;
 
 /**
- * Finds a seed with which a simulation detects a planted fault, or reaches a rare event. Each module stores the seeds that
- * were found, so the search is repeated only after the simulation has changed.
+ * Finds a seed with which a simulation detects a planted fault, or reaches a rare event. Each
+ * module stores the seeds that were found, so the search is repeated only after the simulation has
+ * changed.
  */
 public final class ExposingSeed {
 

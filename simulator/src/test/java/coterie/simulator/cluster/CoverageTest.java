@@ -1,16 +1,16 @@
 package coterie.simulator.cluster;
 
-import coterie.ring.golden.ExposingSeed;
-import java.util.stream.Stream;
-import java.util.function.LongFunction;
-import java.util.HashSet;
-import java.util.HashMap;
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.shard.Event;
+import coterie.ring.golden.ExposingSeed;
 import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.LongFunction;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -62,29 +62,46 @@ class CoverageTest {
         events.removeAll(RING_CHANGE_EVENTS);
         events.removeAll(STRONG_KEY_EVENTS);
         events.removeAll(PLANTED_FAULT_EVENTS);
-        
-assertReached("event.", seed -> Scenario.of(seed, 0, 0, PlantedFault.NONE), events, EnumSet.allOf(CoverageEvent.class));
+
+        assertReached(
+                "event.",
+                seed -> Scenario.of(seed, 0, 0, PlantedFault.NONE),
+                events,
+                EnumSet.allOf(CoverageEvent.class));
     }
 
     @Test
     void fixedSeedsProduceEveryRingChangeEvent() {
-        assertReached("ring-change-event.", seed -> Scenario.withRingChanges(seed, 4, PlantedFault.NONE), RING_CHANGE_EVENTS, EnumSet.of(CoverageEvent.DISK_LOST, CoverageEvent.RECORD_CORRUPTED));
-}
+        assertReached(
+                "ring-change-event.",
+                seed -> Scenario.withRingChanges(seed, 4, PlantedFault.NONE),
+                RING_CHANGE_EVENTS,
+                EnumSet.of(CoverageEvent.DISK_LOST, CoverageEvent.RECORD_CORRUPTED));
+    }
 
+    private static void assertReached(
+            String prefix,
+            LongFunction<Scenario> scenarios,
+            Set<Event> events,
+            Set<CoverageEvent> failures) {
+        Map<Long, Set<Enum<?>>> reachedBySeed = new HashMap<>();
+        for (Enum<?> wanted : Stream.<Enum<?>>concat(events.stream(), failures.stream()).toList()) {
+            ExposingSeed.find(
+                    prefix + wanted.name(),
+                    SEEDS,
+                    seed ->
+                            reachedBySeed
+                                    .computeIfAbsent(seed, _ -> reachedIn(scenarios.apply(seed)))
+                                    .contains(wanted));
+        }
+    }
 
-private static void assertReached(String prefix, LongFunction<Scenario> scenarios, Set<Event> events, Set<CoverageEvent> failures) {
-Map<Long, Set<Enum<?>>> reachedBySeed = new HashMap<>();
-for (Enum<?> wanted : Stream.<Enum<?>>concat(events.stream(), failures.stream()).toList()) {
-ExposingSeed.find(prefix + wanted.name(), SEEDS, seed -> reachedBySeed.computeIfAbsent(seed, _ -> reachedIn(scenarios.apply(seed))).contains(wanted));
-}
-}
-
-private static Set<Enum<?>> reachedIn(Scenario scenario) {
-Simulation.Result result = Simulation.run(scenario);
-Set<Enum<?>> reached = new HashSet<>(result.eventCounts().keySet());
-reached.addAll(result.coverageEvents());
-return reached;
-}
+    private static Set<Enum<?>> reachedIn(Scenario scenario) {
+        Simulation.Result result = Simulation.run(scenario);
+        Set<Enum<?>> reached = new HashSet<>(result.eventCounts().keySet());
+        reached.addAll(result.coverageEvents());
+        return reached;
+    }
 
     @Test
     void nodesDetectContradictoryReplicas() {

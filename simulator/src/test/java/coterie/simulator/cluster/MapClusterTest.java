@@ -363,6 +363,7 @@ class MapClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void requestIdsDeduplicateIncrementsForTenMinutesAndAreThenFolded() {
         IntStream.range(0, 30).forEach(i -> increment(i % 4, "id" + i));
         runRepairFor(560);

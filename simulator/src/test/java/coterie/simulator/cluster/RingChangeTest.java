@@ -202,6 +202,7 @@ class RingChangeTest {
     }
 
     @Test
+    @Tag("ci")
     void onlyOneOfTwoConcurrentChangesIsAccepted() {
         List<ProposalResult> results = new ArrayList<>();
         simulate(

@@ -73,6 +73,7 @@ class SimulationTest {
      * its partition.
      */
     @Test
+    @Tag("ci")
     void seed54347ViolatesNoRule() {
         assertThat(Simulation.run(Scenario.of(54_347, 0, 0, PlantedFault.NONE)).violations())
                 .isEmpty();

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class ConsensusSimulationTest {
 
-    private static final Seeds SEEDS = new Seeds(1, 100);
+    private static final Seeds SEEDS = new Seeds(1, 30);
     private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(1_500);
     private static final int LONG_SEEDS = 20_000;
 
@@ -68,7 +68,7 @@ class ConsensusSimulationTest {
     @ParameterizedTest
     @EnumSource
     void everyRuleHoldsAndSeedsCanBeReplayed(LogProtocol protocol) {
-        run(protocol, seedsOf(protocol, SEEDS));
+        run(protocol, SEEDS);
     }
 
     @ParameterizedTest
@@ -80,14 +80,7 @@ class ConsensusSimulationTest {
             expected.removeAll(PAXOS_ONLY_EVENTS);
         }
 
-        assertThat(run(protocol, seedsOf(protocol, CI_SEEDS))).containsAll(expected);
-    }
-
-    /** Raft and ZAB, which no node runs, get a fifth of the seeds. */
-    private static Seeds seedsOf(LogProtocol protocol, Seeds seeds) {
-        return protocol == LogProtocol.PAXOS
-                ? seeds
-                : new Seeds(seeds.first(), seeds.first() + seeds.count() / 5 - 1);
+        assertThat(run(protocol, CI_SEEDS)).containsAll(expected);
     }
 
     /** Returns the events that occurred. */

@@ -90,6 +90,7 @@ class PaxosLeaseAndGossipTest {
      * nodes that solves s = exp(-(3 - 3s)), about 6%.
      */
     @Test
+    @Tag("ci")
     void gossipMatchesPublishedResults() {
         double pushRounds =
                 mean(Epidemic.Kind.ANTI_ENTROPY, Epidemic.Direction.PUSH, Epidemic.Outcome::rounds);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -69,6 +70,7 @@ class FlushTriggerTest {
     }
 
     @Test
+    @Tag("ci")
     void rowLimitAppliesRegardlessOfMemtableSize() {
         WriteBuffers buffers = new WriteBuffers(false, 0, new KeyedHash(1));
         FlushTrigger largeTrigger = new FlushTrigger(buffers, 1L << 30, new SplittableRandom(1), 0);

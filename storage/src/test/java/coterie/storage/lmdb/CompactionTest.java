@@ -17,9 +17,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,7 +37,7 @@ final class CompactionTest {
 
     @TempDir Path directory;
 
-    private final Random random = new Random(52);
+    private final SplittableRandom random = new SplittableRandom(52);
     private final Map<String, Integer> model = new TreeMap<>();
     private final FakeDiskSpace space = new FakeDiskSpace();
     private LmdbTables tables;
@@ -97,7 +98,7 @@ final class CompactionTest {
             } else {
                 byte[] value = new byte[random.nextInt(24_000)];
                 random.nextBytes(value);
-                model.put(table + "/" + name, ByteBuffer.wrap(value).hashCode());
+                model.put(table + "/" + name, checksum(ByteBuffer.wrap(value)));
                 changes.add(transaction -> transaction.put(table, key, value, 0, value.length));
             }
         }
@@ -113,12 +114,18 @@ final class CompactionTest {
                 for (boolean found = cursor.seek(new byte[1]); found; found = cursor.next()) {
                     rows.put(
                             table + "/" + UTF_8.decode(cursor.key().duplicate()),
-                            cursor.value().hashCode());
+                            checksum(cursor.value()));
                 }
             }
         }
         view.close();
         return rows;
+    }
+
+    private static int checksum(ByteBuffer value) {
+        CRC32C crc = new CRC32C();
+        crc.update(value.duplicate());
+        return (int) crc.getValue();
     }
 
     private Compaction start() throws IOException {

@@ -9,6 +9,7 @@ import coterie.ring.PartitionId;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class CollectionSegmentsTest {
@@ -62,6 +63,7 @@ final class CollectionSegmentsTest {
     }
 
     @Test
+    @Tag("ci")
     void boundariesAndQueriesAreLimited() {
         for (int i = 0; i <= CollectionSegments.MAX_BOUNDARIES; i++) {
             segments.addBoundary(key(i));

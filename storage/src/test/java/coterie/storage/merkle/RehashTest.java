@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Recomputes Merkle tree leaves in small steps, while records change and become corrupt. */
@@ -115,6 +116,8 @@ class RehashTest {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("properties")
     void rehashMatchesStoredRecordsDespiteConcurrentChanges() {
         Property.forAll(
                 80,

@@ -110,6 +110,8 @@ class GeneratedClientsTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("tools")
     void aTypeScriptClientRoundTripsTextAndBytesAndMergesSiblings() throws Exception {
         assumeTrue(Files.exists(TSC), "run npm ci in .ci/console");
         generate("typescript-fetch");

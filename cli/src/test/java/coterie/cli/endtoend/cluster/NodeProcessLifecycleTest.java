@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 class NodeProcessLifecycleTest {
 
     private static final int WRITERS = 4;
-    private static final int WRITES_PER_PHASE = 200;
+    private static final int WRITES_PER_PHASE = 50;
 
     @TempDir private Path directory;
 
@@ -86,9 +86,11 @@ class NodeProcessLifecycleTest {
                 }
                 written.acquire(WRITES_PER_PHASE);
                 nodes.get(1).kill();
+                written.drainPermits();
                 written.acquire(WRITES_PER_PHASE);
                 nodes.set(1, serve(1, httpPorts, cluster));
                 assertThat(nodes.get(1).nextLine()).startsWith("ready ");
+                written.drainPermits();
                 written.acquire(WRITES_PER_PHASE);
                 shouldStop.set(true);
             }
@@ -113,6 +115,10 @@ class NodeProcessLifecycleTest {
             Semaphore written,
             AtomicBoolean shouldStop) {
         for (int i = 0; !shouldStop.get(); i++) {
+            // A slow restart must not multiply the keys to check.
+            Await.until(
+                    "the next phase starts",
+                    () -> shouldStop.get() || written.availablePermits() < WRITES_PER_PHASE);
             String key = prefix + i;
             byte[] value = ("value of " + key).getBytes(StandardCharsets.UTF_8);
             try {

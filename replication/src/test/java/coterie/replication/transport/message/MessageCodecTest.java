@@ -107,7 +107,7 @@ class MessageCodecTest {
     void everyMessageSurvivesARoundTrip() {
         Set<String> kinds = new TreeSet<>();
         Property.forAll(
-                3_000,
+                15_000,
                 MessageExamples.ALL,
                 message -> {
                     byte[] bytes = encode(message);
