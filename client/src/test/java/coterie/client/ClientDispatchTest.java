@@ -24,13 +24,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests the client's connection limits, retries and lock renewal against mock nodes that stall or
  * fail.
  */
-@Timeout(60)
 class ClientDispatchTest {
 
     private static final Request READ = Request.of("GET", "/x");

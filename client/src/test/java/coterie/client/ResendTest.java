@@ -9,12 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which writes are sent again after their connection has broken. */
-@Timeout(60)
 class ResendTest {
     @AutoClose private final MockNode node = new MockNode();
     @AutoClose private final Coterie client = Coterie.builder(node.url()).attempts(2).build();

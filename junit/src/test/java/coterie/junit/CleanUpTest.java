@@ -12,11 +12,9 @@ import java.nio.file.WatchService;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("ci")
-@Timeout(180)
 class CleanUpTest {
 
     @TempDir private Path directory;

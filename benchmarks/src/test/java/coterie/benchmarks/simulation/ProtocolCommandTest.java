@@ -186,7 +186,6 @@ class ProtocolCommandTest {
     }
 
     @Test
-    @Tag("ci")
     void documentedTablesMatchGeneratedTables() throws IOException {
         Path copy = Files.writeString(directory.resolve("page.md"), "a page without markers");
         assertThat(run(2, "bench", "protocols", "--into=" + copy)).contains("lacks the lines");

@@ -130,7 +130,8 @@ class ThousandMembersTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
+    @Tag("consensus")
     void ringChangeReachesAllMembersWithFewMessagesEach(TestReporter reporter) {
         ClusterMetadata initial = ClusterMetadata.initial(ring());
         for (Member member : initial.membership().ring().members()) {

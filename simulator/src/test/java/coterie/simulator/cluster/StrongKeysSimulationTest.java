@@ -54,7 +54,8 @@ class StrongKeysSimulationTest {
         // The limit is an eighth plus three standard deviations, so that it suits any seeds.
         assertThat(losses)
                 .as("runs in which a loss was accepted")
-                .isLessThanOrEqualTo((long) (seeds.count() / 8.0 + Math.sqrt(seeds.count())));
+                .isLessThanOrEqualTo(
+                        (long) (seeds.count() / 8.0 + Math.sqrt((double) seeds.count())));
     }
 
     private static Simulation.Result run(long seed, List<StrongKeyWorkload> workloads) {

@@ -64,7 +64,7 @@ public final class SyncTrace {
             } else if (type.equals("jdk.MethodTrace") && isOfThisThread(event)) {
                 steps.add(event.<RecordedMethod>getValue("method").getName());
             } else if (event.hasField("path")
-                    && event.getString("path") instanceof String path
+                    && event.<Object>getValue("path") instanceof String path
                     && Path.of(path).startsWith(root)) {
                 String name = root.relativize(Path.of(path)).toString().replaceAll("\\d{6,}", "*");
                 if (type.equals("jdk.FileForce")) {

@@ -23,6 +23,14 @@ class JoinProcessesTest {
 
     @TempDir private Path directory;
 
+    private PartitionableCluster start(int initialMembers, int nodes) {
+        PartitionableCluster cluster = new PartitionableCluster(directory, initialMembers, nodes);
+        for (int node = 0; node < initialMembers; node++) {
+            cluster.setFlags(node, "--partitions=8");
+        }
+        return cluster.startAll();
+    }
+
     /** Returns a member's state as the node reports it, or an empty string for a non-member. */
     private static String memberState(PartitionableCluster cluster, int node, String memberId) {
         for (JsonNode member : cluster.getJson(node, "/v1/cluster").path("members")) {
@@ -45,7 +53,7 @@ class JoinProcessesTest {
 
     @Test
     void nodeKilledWhileJoiningResumesWithSameCommandAndThenIgnoresJoin() {
-        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 4).startAll()) {
+        try (PartitionableCluster cluster = start(3, 4)) {
             cluster.join(3, 0, "--standby");
             await("n4 is a member", () -> memberState(cluster, 1, "n4").equals("standby"));
             cluster.kill(3);
@@ -74,7 +82,7 @@ class JoinProcessesTest {
 
     @Test
     void leavingNodeExitsCleanlyAndFormerMembersAreRejectedOnRestart() {
-        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 5).startAll()) {
+        try (PartitionableCluster cluster = start(3, 5)) {
             NodeUnderTest leaver = cluster.join(3, 0, "--standby");
             assertThat(leaver.nextLine()).startsWith("ready ");
             assertThat(post(cluster, "n4/leave")).isEqualTo(202);
@@ -105,7 +113,7 @@ class JoinProcessesTest {
 
     @Test
     void joiningNodeReceivesPartitionsAndLeavingNodeExitsAfterHandover() {
-        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 4).startAll()) {
+        try (PartitionableCluster cluster = start(3, 4)) {
             putAll(cluster);
             assertThat(cluster.join(3, 1).nextLine()).startsWith("ready ");
             await("n4 is active", () -> memberState(cluster, 3, "n4").equals("active"));
@@ -150,7 +158,7 @@ class JoinProcessesTest {
 
     @Test
     void replacementOfKilledNodeReceivesAllItsData() {
-        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 4).startAll()) {
+        try (PartitionableCluster cluster = start(3, 4)) {
             putAll(cluster);
             cluster.kill(1);
             await(
@@ -204,7 +212,7 @@ class JoinProcessesTest {
 
     @Test
     void invalidJoinsAreRejectedWithReasonAndRingIsUnchanged() {
-        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 5).startAll()) {
+        try (PartitionableCluster cluster = start(3, 5)) {
             assertRejected(
                     cluster.joinAs("n2", 3, 0),
                     "n2 is already a member, at " + cluster.peerAddress(1));

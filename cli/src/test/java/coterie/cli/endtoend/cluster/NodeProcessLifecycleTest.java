@@ -62,6 +62,25 @@ class NodeProcessLifecycleTest {
     }
 
     @Test
+    void theOnlyCopyOfAnAcknowledgedValueSurvivesAKill() {
+        List<Integer> ports = NodeUnderTest.freePorts(2);
+        String cluster = clusterOption(ports.subList(1, 2));
+        ApiClient client = new ApiClient("http://127.0.0.1:" + ports.getFirst());
+        byte[] value = "kept".getBytes(StandardCharsets.UTF_8);
+        try (NodeUnderTest node = serve(0, ports, cluster)) {
+            assertThat(node.nextLine()).startsWith("ready ");
+            client.request("PUT", "/v1/kv/b/k", Map.of(), value).requireSuccess();
+            node.kill();
+        }
+
+        try (NodeUnderTest node = serve(0, ports, cluster)) {
+            assertThat(node.nextLine()).startsWith("ready ");
+            assertThat(client.get("/v1/kv/b/k").requireSuccess().body()).isEqualTo(value);
+        }
+    }
+
+    @Test
+    @Tag("ci")
     void everyAcknowledgedValueIsFoundAfterANodeWasKilledUnderLoad() throws InterruptedException {
         List<Integer> ports = NodeUnderTest.freePorts(6);
         List<Integer> httpPorts = ports.subList(0, 3);

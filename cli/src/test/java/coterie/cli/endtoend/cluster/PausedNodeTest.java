@@ -39,7 +39,8 @@ class PausedNodeTest {
 
     @Test
     void writesThroughOtherNodesSucceedWhileOneNodeIsPaused() {
-        try (PartitionableCluster cluster = new PartitionableCluster(directory, NODES).startAll()) {
+        try (PartitionableCluster cluster =
+                new PartitionableCluster(directory, NODES, "--partitions=16").startAll()) {
             for (int node = 0; node < NODES - 1; node++) {
                 int index = node;
                 await(

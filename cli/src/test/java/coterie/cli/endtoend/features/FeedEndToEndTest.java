@@ -46,6 +46,10 @@ public class FeedEndToEndTest {
                 .status();
     }
 
+    private static boolean hasWatcher(ApiClient node) {
+        return new String(node.get("/metrics").body(), UTF_8).contains("coterie_http_watchers 1");
+    }
+
     private static boolean hasFeed(ApiClient api) {
         return api.bucketProperties("b").has("changes");
     }
@@ -81,13 +85,7 @@ public class FeedEndToEndTest {
                         "the watch waits",
                         () ->
                                 IntStream.range(0, 3)
-                                        .anyMatch(node ->
-                                                new String(
-                                                                cluster.api(node)
-                                                                        .get("/metrics")
-                                                                        .body(),
-                                                                UTF_8)
-                                                        .contains("coterie_http_watchers 1")));
+                                        .anyMatch(node -> hasWatcher(cluster.api(node))));
                 var _ = next == null ? bucket.delete(current) : bucket.put(current, next);
                 current = Await.result(watch);
                 assertThat(current.value()).isEqualTo(Optional.ofNullable(next));

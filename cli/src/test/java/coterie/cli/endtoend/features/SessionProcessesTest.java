@@ -45,7 +45,9 @@ class SessionProcessesTest {
     @Test
     void sessionsNeverReadOlderValuesUnderPartitionsKillsAndChangesOfN() {
         try (PartitionableCluster cluster =
-                new PartitionableCluster(directory, NODES, "--hints.enabled", "false").startAll()) {
+                new PartitionableCluster(
+                                directory, NODES, "--hints.enabled=false", "--partitions=16")
+                        .startAll()) {
 
             setReplicaCount(cluster, 3);
             runRandomRequests(cluster);
