@@ -90,7 +90,8 @@
         <!-- Whether the logs of passing tests are discarded. -->
         <tests.quiet>true</tests.quiet>
         <fuzz.inputs>2000</fuzz.inputs>
-        <packages.skip>false</packages.skip>
+        <!-- Whether this build runs only the default tests, and skips what they do not need. -->
+        <default.tier>false</default.tier>
     </properties>
 
     <dependencyManagement>
@@ -535,7 +536,7 @@
             </properties>
         </profile>
         <profile>
-            <!-- No test of the default tier needs the packages. The next three profiles override this one. -->
+            <!-- No test of the default tier needs the packages. The next four profiles override this one. -->
             <id>default-tests</id>
             <activation>
                 <property>
@@ -543,7 +544,7 @@
                 </property>
             </activation>
             <properties>
-                <packages.skip>true</packages.skip>
+                <default.tier>true</default.tier>
             </properties>
         </profile>
         <profile>
@@ -551,7 +552,7 @@
             <id>ci</id>
             <properties>
                 <groups>ci</groups>
-                <packages.skip>false</packages.skip>
+                <default.tier>false</default.tier>
                 <tests.class.archive>true</tests.class.archive>
                 <excludedGroups>long</excludedGroups>
             </properties>
@@ -567,7 +568,7 @@
             <properties>
                 <excludedGroups>long</excludedGroups>
                 <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
-                <packages.skip>false</packages.skip>
+                <default.tier>false</default.tier>
             </properties>
         </profile>
         <profile>
@@ -575,7 +576,7 @@
             <id>long</id>
             <properties>
                 <excludedGroups/>
-                <packages.skip>false</packages.skip>
+                <default.tier>false</default.tier>
                 <fuzz.inputs>200000</fuzz.inputs>
                 <property.percent>100</property.percent>
                 <tests.jvm.flags/>
@@ -591,6 +592,7 @@
             <id>lint</id>
             <properties>
                 <errorprone.plugin>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-(test-)?sources/.* -Xep:DefaultLocale:ERROR</errorprone.plugin>
+                <default.tier>false</default.tier>
             </properties>
             <build>
                 <!-- Classes that another build left up to date would not be checked. -->

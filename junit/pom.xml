@@ -13,6 +13,9 @@
     <description>A cluster for an application's tests, with node failures and network partitions</description>
 
     <properties>
+        <!-- This module's tests belong to the CI tier, even without its tag. -->
+        <maven.test.skip>${default.tier}</maven.test.skip>
+        <groups/>
         <!-- Applications need not run the nodes' Java. -->
         <jdk.release>17</jdk.release>
         <tests.concurrent>false</tests.concurrent>

@@ -13,12 +13,15 @@
     <description>The archive, the Debian package, and the files for Docker, Kubernetes, Prometheus and Grafana</description>
 
     <properties>
+        <!-- This module's tests belong to the CI tier, even without its tag. -->
+        <maven.test.skip>${default.tier}</maven.test.skip>
+        <groups/>
         <maven.install.skip>true</maven.install.skip>
         <maven.deploy.skip>true</maven.deploy.skip>
-        <cyclonedx.skip>${packages.skip}</cyclonedx.skip>
-        <license.skipAddThirdParty>${packages.skip}</license.skipAddThirdParty>
-        <assembly.skipAssembly>${packages.skip}</assembly.skipAssembly>
-        <jdeb.skip>${packages.skip}</jdeb.skip>
+        <cyclonedx.skip>${default.tier}</cyclonedx.skip>
+        <license.skipAddThirdParty>${default.tier}</license.skipAddThirdParty>
+        <assembly.skipAssembly>${default.tier}</assembly.skipAssembly>
+        <jdeb.skip>${default.tier}</jdeb.skip>
     </properties>
 
     <dependencies>

@@ -180,6 +180,7 @@ class LimitsTest {
     }
 
     @Test
+    @Tag("ci")
     void largeResponsesArePaginated() {
         IntStream.range(0, 54)
                 .forEach(i ->

@@ -113,6 +113,7 @@ class ThousandMembersTest {
 
     /** Needs no running nodes, because the two rings determine which replicas move. */
     @Test
+    @Tag("ci")
     void joinMovesAtMostTwiceTheMinimumNumberOfReplicas(TestReporter reporter) {
         Ring before = ring();
         List<Member> members = new ArrayList<>(before.members());

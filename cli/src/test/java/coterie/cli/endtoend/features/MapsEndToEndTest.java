@@ -46,6 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Maps through HTTP, batches, the Java client and the commands. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("ci")
 class MapsEndToEndTest {
 
     private static final String HOME =
@@ -440,7 +441,6 @@ class MapsEndToEndTest {
     }
 
     @Test
-    @Tag("ci")
     void aFeedReportsAnExpiredMapAsDeleted() {
         api.request("PUT", "/v1/buckets/fed", Map.of(), "{\"changes\":\"1h\"}".getBytes(UTF_8))
                 .requireSuccess();
@@ -464,7 +464,6 @@ class MapsEndToEndTest {
     }
 
     @Test
-    @Tag("ci")
     void importsAndRestoresKeepTheExpiry() throws IOException {
         cluster.run(0, "update", "saved", "a", "--increment=n=2", "--expires", FUTURE)
                 .assertSuccess();
@@ -495,7 +494,6 @@ class MapsEndToEndTest {
     }
 
     @Test
-    @Tag("ci")
     void statusWarnsBeforeTheSpaceForIdsIsFull(@TempDir Path data) throws Exception {
         SettingSources settings = new SettingSources();
         settings.flag(Setting.LIMITS_VALUE_BYTES, "1KiB");
