@@ -90,7 +90,7 @@
         <!-- Whether the logs of passing tests are discarded. -->
         <tests.quiet>true</tests.quiet>
         <fuzz.inputs>2000</fuzz.inputs>
-        <!-- Whether this build runs only the default tests, and skips what they do not need. -->
+        <!-- Whether this build runs only the default tests. -->
         <default.tier>false</default.tier>
     </properties>
 
@@ -536,7 +536,7 @@
             </properties>
         </profile>
         <profile>
-            <!-- No test of the default tier needs the packages. The next four profiles override this one. -->
+            <!-- The default tier omits the tests of three modules. The next four profiles override this one. -->
             <id>default-tests</id>
             <activation>
                 <property>

@@ -112,7 +112,6 @@
                             <goal>shade</goal>
                         </goals>
                         <configuration>
-                            <skip>${default.tier}</skip>
                             <outputFile>${project.build.directory}/benchmarks.jar</outputFile>
                             <createDependencyReducedPom>false</createDependencyReducedPom>
                             <transformers>

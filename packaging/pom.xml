@@ -18,10 +18,6 @@
         <groups/>
         <maven.install.skip>true</maven.install.skip>
         <maven.deploy.skip>true</maven.deploy.skip>
-        <cyclonedx.skip>${default.tier}</cyclonedx.skip>
-        <license.skipAddThirdParty>${default.tier}</license.skipAddThirdParty>
-        <assembly.skipAssembly>${default.tier}</assembly.skipAssembly>
-        <jdeb.skip>${default.tier}</jdeb.skip>
     </properties>
 
     <dependencies>
