@@ -45,6 +45,11 @@ public record SafetyReport(
         Health health,
         LagReport lag) {
 
+    /** Version 0.5 cannot read two newer states, which other parts of the assessment reveal. */
+    public SafetyReport {
+        health = health == Health.DISK_FULL || health == Health.CUT_OFF ? Health.HEALTHY : health;
+    }
+
     /** The report needs no disk, and {@code status} must not wait long for a frozen member. */
     private static final Duration TIMEOUT = Duration.ofMillis(1_250);
 

@@ -327,16 +327,14 @@ final class RouteTable {
                 on(POST, ADMIN, whenReady(withoutQueryParameters(repair::startScrub))));
         routes.at("/metrics", onGetOrHead(STATUS, withoutQueryParameters(node::metrics)));
         routes.at("/health/live", onGetOrHead(OTHER, withoutQueryParameters(node::live)));
-        Consumer<HttpExchange> ready =
-                exchange -> {
+        RouterBuilder.Endpoint ready =
+                (exchange, target) -> {
                     if (dependencies.gate().isOpen()) {
                         routing.describeNode(exchange);
                     }
-                    node.ready(exchange);
+                    node.ready(exchange, target);
                 };
-        routes.at(
-                "/health/ready",
-                onGetOrHead(OTHER, routing.inSameCluster(withoutQueryParameters(ready))));
+        routes.at("/health/ready", onGetOrHead(OTHER, routing.inSameCluster(ready)));
 
         byte[] openApi = openApi();
         routes.at(

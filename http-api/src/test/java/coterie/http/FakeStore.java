@@ -54,6 +54,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FakeStore implements KeyValueStore, ClusterView, ClusterChanges {
 
+    public volatile boolean mayHaveBacklog;
+
     /** The health of every member. */
     public volatile Health health = Health.HEALTHY;
 
@@ -338,6 +340,11 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     @Override
     public long unreachableNanos(NodeId member) {
         return isReachable(member) ? 0 : 75_999_999_999L;
+    }
+
+    @Override
+    public boolean mayHaveBacklog() {
+        return mayHaveBacklog;
     }
 
     @Override

@@ -7,6 +7,7 @@ import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.NodeMessage.HealthMessage;
 import coterie.replication.transport.message.NodeMessage.HealthMessage.HealthReport;
 import coterie.replication.transport.message.NodeMessage.HealthMessage.StopAcknowledged;
+import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +46,8 @@ final class HealthMonitor {
     private Health lifecycle = Health.HEALTHY;
     private @Nullable Runnable onStopAcknowledged;
     private volatile Map<NodeId, Health> unhealthyMembers = new TreeMap<>();
-    private volatile boolean areMostUnhealthy;
+    private volatile Map<NodeId, Long> readLatencies = new TreeMap<>();
+    private volatile boolean areMostDisksUnusable;
 
     private record ReceivedReport(HealthReport report, long receivedNanos) {}
 
@@ -61,7 +64,11 @@ final class HealthMonitor {
 
     /** See {@link Node#routingHealthOf}. */
     Health routingHealthOf(NodeId member) {
-        return areMostUnhealthy ? Health.HEALTHY : healthOf(member);
+        return areMostDisksUnusable ? Health.HEALTHY : healthOf(member);
+    }
+
+    long readLatencyNanos(NodeId peer) {
+        return readLatencies.getOrDefault(peer, 0L);
     }
 
     void start() {
@@ -94,6 +101,8 @@ final class HealthMonitor {
                 .map(Map.Entry::getKey)
                 .toList()
                 .forEach(this::forget);
+        readLatencies =
+                peers().collect(Collectors.toMap(peer -> peer, shard.peers()::hedgeDelayNanos));
         disk.check(medianPeerSyncNanos());
         updateOwnHealth(isWorthReporting());
         scheduleCheck();
@@ -133,7 +142,32 @@ final class HealthMonitor {
         if (hasFailedShard) {
             return Health.DISK_FAILED;
         }
-        return disk.health().isDiskFault() ? disk.health() : lifecycle;
+        if (disk.health().isDiskFault()) {
+            return disk.health();
+        }
+        if (lifecycle == Health.STARTING) {
+            return lifecycle;
+        }
+        if (shards.stream().anyMatch(each -> each.context().engine().isFull())) {
+            return Health.DISK_FULL;
+        }
+        return isCutOff() ? Health.CUT_OFF : Health.HEALTHY;
+    }
+
+    private boolean isCutOff() {
+        Membership membership = node.metadata().membership();
+        String region = membership.regionOf(node.self());
+        int balance = 0;
+        for (NodeId member : membership.states().keySet()) {
+            if (membership.regionOf(member).equals(region)) {
+                balance += shard.isReachable(member) ? 1 : -1;
+            }
+        }
+        return balance < 0;
+    }
+
+    void onReachabilityChanged() {
+        updateOwnHealth(false);
     }
 
     /** A healthy node's sync time matters only if it can clear a peer of being slow. */
@@ -163,16 +197,13 @@ final class HealthMonitor {
         if (health == healthOf(member)) {
             return false;
         }
-        // Before 0.5 no peer would know, and the members would choose different proposers.
-        if (healthOf(member) == Health.STARTING
-                && health == Health.HEALTHY
-                && node.metadata().supports(ClusterVersion.V0_5)) {
-            shards.postToAll(each -> each.onMemberStarted(member));
-        }
+
         Map<NodeId, Health> updated = new TreeMap<>(unhealthyMembers);
         updated.put(member, health);
         updated.remove(member, Health.HEALTHY);
-        areMostUnhealthy = 2 * updated.size() > node.metadata().membership().states().size();
+        areMostDisksUnusable =
+                2 * updated.values().stream().filter(Health::isDiskUnusable).count()
+                        > node.metadata().membership().states().size();
         unhealthyMembers = updated;
         node.onHealthChanged(member, health);
         return true;

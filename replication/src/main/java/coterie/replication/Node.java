@@ -451,6 +451,22 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     }
 
     @Override
+    public boolean mayHaveBacklog() {
+        long now = firstShard.context().environment().nanos();
+        for (int i = 0; i < shards.size(); i++) {
+            if (shards.get(i).context().pauses().mayHaveBacklog(now)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public long readLatencyNanos(NodeId peer) {
+        return healthMonitor.readLatencyNanos(peer);
+    }
+
+    @Override
     public Health routingHealthOf(NodeId member) {
         return healthMonitor.routingHealthOf(member);
     }
@@ -472,6 +488,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     /** A member that becomes reachable again is sent its hints immediately. */
     void onReachabilityChanged(NodeId member, boolean isReachable) {
         memberListener.accept(member);
+        firstShard.post(healthMonitor::onReachabilityChanged);
         shards.postToComponent(ringController, RingController::onReachabilityChanged);
         if (isReachable) {
             shards.postToAll(shard -> shard.onMemberReachable(member));

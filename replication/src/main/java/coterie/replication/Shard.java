@@ -105,6 +105,7 @@ public final class Shard {
 
     /** Starts the shard's background tasks. */
     void start() {
+        context.pauses().start();
         strongShard.start();
         hintDelivery.start();
         antiEntropy.start();
@@ -179,10 +180,6 @@ public final class Shard {
     void onConnected(NodeId peer) {
         context.onConnected(peer);
         onMemberReachable(peer);
-    }
-
-    void onMemberStarted(NodeId member) {
-        strongShard.onMemberStarted(member);
     }
 
     void onMemberReachable(NodeId member) {

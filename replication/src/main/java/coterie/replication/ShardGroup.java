@@ -60,6 +60,11 @@ final class ShardGroup implements RingPort, RollbackPort {
     }
 
     @Override
+    public long pauseCount() {
+        return shards.getFirst().context().pauses().pauseCount();
+    }
+
+    @Override
     public Health healthOf(NodeId member) {
         return node.healthOf(member);
     }

@@ -46,6 +46,10 @@ final class NodeMetrics implements EventListener {
         if (event == Event.TOMBSTONE_PURGED || event == Event.CONTEXT_PRUNED) {
             purgeWatermark.recordPurge();
         }
+        if (event == Event.SHARD_PAUSED) {
+            LOG.info(
+                    "a shard has resumed after a pause: the process was stopped or lacked CPU time");
+        }
         if (event == Event.DATA_DIRECTORY_ROLLED_BACK) {
             LOG.warn(
                     "the data directory is older than the state that other members remember: it was"

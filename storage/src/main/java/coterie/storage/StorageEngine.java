@@ -171,6 +171,9 @@ public interface StorageEngine {
     /** Whether a disk failure or corruption has stopped the shard. Thread-safe. */
     boolean isStopped();
 
+    /** Whether the shard last found too little space for anything but deletes. Thread-safe. */
+    boolean isFull();
+
     /**
      * Tests the disk, independently of the writer and its load. The listener is not called while
      * the disk hangs, so the caller must wait for one result before it asks for the next.

@@ -6,10 +6,15 @@ import coterie.http.edge.Json;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestMeter;
+import coterie.http.edge.RequestRejectedException;
+import coterie.http.edge.RequestTarget;
 import coterie.replication.api.Health;
 import coterie.replication.membership.ClusterView;
+import coterie.ring.NodeId;
 import coterie.storage.StorageStatistics;
 import coterie.telemetry.Meters;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.vertx.core.http.HttpHeaders;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +22,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -36,6 +42,7 @@ public final class NodeRoutes {
     private final RequestMeter meter;
     private final PrometheusMeterRegistry registry;
     private final Meters meters;
+    private final MultiGauge peerLatencies;
     private final List<String> legacyCounterNames = new ArrayList<>();
     private volatile List<StorageStatistics> latestStatistics = List.of();
 
@@ -57,6 +64,10 @@ public final class NodeRoutes {
         this.meter = meter;
         this.registry = registry;
         this.meters = new Meters(registry);
+        this.peerLatencies =
+                meters.multiGauge(
+                        "coterie.peer.latency.seconds",
+                        "The estimated 95th percentile of reads from a peer; 0 if disconnected");
         strongGauges.registerMetrics(meters);
         registerMetrics();
         registerSlowReadMetrics();
@@ -211,8 +222,20 @@ public final class NodeRoutes {
         exchange.sendJson(200, Map.of("status", "live"));
     }
 
-    public void ready(HttpExchange exchange) {
+    /** With {@code healthy=true}, a load balancer learns from the status to prefer other nodes. */
+    public void ready(HttpExchange exchange, RequestTarget target) {
+        byte[] parameter = target.parseAllowedParameters(Set.of("healthy")).get("healthy");
+        String healthy =
+                parameter == null ? "false" : new String(parameter, StandardCharsets.UTF_8);
+        if (!healthy.equals("true") && !healthy.equals("false")) {
+            throw RequestRejectedException.badRequest(
+                    "healthy is '" + healthy + "', but must be true or false");
+        }
+        Health health = cluster.healthOf(cluster.self());
         String reason = gate.closedReason();
+        if (reason == null && healthy.equals("true") && health != Health.HEALTHY) {
+            reason = "the node's health is " + Json.enumLabel(health) + "; prefer another node";
+        }
         if (reason == null) {
             exchange.sendJson(200, Map.of("status", "ready"));
         } else {
@@ -238,6 +261,17 @@ public final class NodeRoutes {
     }
 
     private String metricsText() {
+        List<MultiGauge.Row<?>> rows = new ArrayList<>();
+        for (NodeId peer : cluster.metadata().membership().states().keySet()) {
+            if (!peer.equals(cluster.self())) {
+                rows.add(
+                        MultiGauge.Row.of(
+                                Tags.of("peer", peer.value()),
+                                cluster,
+                                view -> view.readLatencyNanos(peer) / 1e9));
+            }
+        }
+        peerLatencies.register(rows);
         String text = registry.scrape();
         StringBuilder output = new StringBuilder(text);
         for (String legacyName : legacyCounterNames) {

@@ -1,9 +1,7 @@
 package coterie.http.edge;
 
+import coterie.replication.membership.ClusterView;
 import io.netty.channel.EventLoop;
-import io.netty.util.concurrent.EventExecutor;
-import io.vertx.core.Vertx;
-import io.vertx.core.internal.VertxInternal;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
@@ -16,17 +14,18 @@ public final class AdmissionControl {
     private final RequestMeter meter;
     private final Map<EventLoop, LoadShedder> shedders = new ConcurrentHashMap<>();
 
-    public AdmissionControl(Vertx vertx, RequestMeter meter) {
+    private final ClusterView cluster;
+    private volatile LongSupplier nanoClock = System::nanoTime;
+
+    public AdmissionControl(ClusterView cluster, RequestMeter meter) {
+        this.cluster = cluster;
         this.meter = meter;
-        // A shedder notices only the freezes after its creation.
-        for (EventExecutor loop : ((VertxInternal) vertx).nettyEventLoopGroup()) {
-            shedders.computeIfAbsent((EventLoop) loop, LoadShedder::of);
-        }
     }
 
-    /** Replaces the clock that measures waits and freezes. For tests. */
-    void setClock(LongSupplier nanoClock) {
-        shedders.replaceAll((loop, _) -> LoadShedder.of(loop, nanoClock));
+    /** Replaces the clock that measures waits. For tests. */
+    void setClock(LongSupplier clock) {
+        nanoClock = clock;
+        shedders.clear();
     }
 
     /**
@@ -56,14 +55,22 @@ public final class AdmissionControl {
      * loop.
      */
     void admit(HttpExchange exchange, long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
-        shedders.computeIfAbsent(exchange.context().nettyEventLoop(), LoadShedder::of)
-                .onArrival(
-                        timeoutNanos,
-                        onAdmitted,
-                        () -> {
-                            meter.recordShed();
-                            onShed.run();
-                        });
+        LoadShedder shedder =
+                shedders.computeIfAbsent(
+                        exchange.context().nettyEventLoop(),
+                        loop -> LoadShedder.of(loop, nanoClock));
+        Runnable shed =
+                () -> {
+                    meter.recordShed();
+                    onShed.run();
+                };
+        if (cluster.mayHaveBacklog()) {
+            // The poll reveals a disconnect behind the request. Such a client may long have
+            // continued at another node, and its old write would undo its newer ones.
+            shedder.afterNextPoll(() -> shedder.admit(timeoutNanos, onAdmitted, shed));
+        } else {
+            shedder.admit(timeoutNanos, onAdmitted, shed);
+        }
     }
 
     private static void start(

@@ -84,7 +84,7 @@ public final class HttpEdge {
         this.vertx = vertx;
         this.idleTimeout = limits.idleTimeout();
         this.meter = new RequestMeter(meters);
-        this.admission = new AdmissionControl(vertx, meter);
+        this.admission = new AdmissionControl(cluster, meter);
         this.sinks = new RequestTelemetry.Sinks(meter, cluster, spans, new UnknownHeaders(headers));
         this.clientQuotas = new ClientQuotas(limits, maxValueBytes, meters);
         RequestFilter filter =

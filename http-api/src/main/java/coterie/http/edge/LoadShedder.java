@@ -35,23 +35,12 @@ final class LoadShedder {
 
     static final int MAX_WAITING = 8192;
 
-    /** Tells an idle event loop from a frozen one. */
-    static final long TICK_NANOS = 500_000_000L;
-
-    /** A longer gap between ticks is a freeze. The clients leave a silent node after a second. */
-    static final long FREEZE_NANOS = 900_000_000L;
-
-    /** The time that an event loop gets to read what has arrived during a freeze. */
-    static final long BACKLOG_NANOS = 5_000_000_000L;
-
     private final Executor endOfIteration;
     private final Executor nextIteration;
     private final LongSupplier nanoClock;
     private final Queue<WaitingRequest> waiting = new ArrayDeque<>();
     private int startedCount;
     private boolean isResetScheduled;
-    private long lastTickNanos;
-    private long resumedNanos;
 
     private record WaitingRequest(
             long enqueuedNanos, long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {}
@@ -65,12 +54,6 @@ final class LoadShedder {
         this.endOfIteration = endOfIteration;
         this.nextIteration = nextIteration;
         this.nanoClock = nanoClock;
-        this.lastTickNanos = nanoClock.getAsLong();
-        this.resumedNanos = lastTickNanos - BACKLOG_NANOS;
-    }
-
-    static LoadShedder of(EventLoop loop) {
-        return of(loop, System::nanoTime);
     }
 
     static LoadShedder of(EventLoop loop, LongSupplier nanoClock) {
@@ -78,36 +61,12 @@ final class LoadShedder {
                 task -> {
                     var _ = loop.schedule(task, 1, TimeUnit.NANOSECONDS);
                 };
-        LoadShedder shedder = new LoadShedder(loop, nextIteration, nanoClock);
-        // Aligned with the node's other timers, to share their wake-ups.
-        long delayNanos = TICK_NANOS - Math.floorMod(System.nanoTime(), TICK_NANOS);
-        var _ =
-                loop.scheduleAtFixedRate(
-                        shedder::tick, delayNanos, TICK_NANOS, TimeUnit.NANOSECONDS);
-        return shedder;
+        return new LoadShedder(loop, nextIteration, nanoClock);
     }
 
-    void tick() {
-        long now = nanoClock.getAsLong();
-        if (now - lastTickNanos >= FREEZE_NANOS) {
-            resumedNanos = now;
-        }
-        lastTickNanos = now;
-    }
-
-    /**
-     * {@linkplain #admit Admits} a request that has just been read. After a freeze, it first lets
-     * the event loop poll again, which reveals a disconnect behind the request. Such a client may
-     * long have continued at another node, and its old write would undo its newer ones.
-     */
-    void onArrival(long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
-        tick();
-        if (lastTickNanos - resumedNanos < BACKLOG_NANOS) {
-            endOfIteration.execute(
-                    () -> nextIteration.execute(() -> admit(timeoutNanos, onAdmitted, onShed)));
-        } else {
-            admit(timeoutNanos, onAdmitted, onShed);
-        }
+    /** Runs the task after the event loop has polled for input again. */
+    void afterNextPoll(Runnable task) {
+        endOfIteration.execute(() -> nextIteration.execute(task));
     }
 
     /**

@@ -1,5 +1,6 @@
 package coterie.http.edge;
 
+import coterie.replication.api.Health;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.membership.ClusterView;
@@ -148,6 +149,10 @@ public final class RequestTelemetry {
      */
     void addResponseHeaders(int status, MultiMap headers) {
         sinks.unknownHeaders().report(request.headers(), headers);
+        Health health = sinks.cluster().healthOf(sinks.cluster().self());
+        if (health != Health.HEALTHY) {
+            headers.set("Coterie-Health", Json.enumLabel(health));
+        }
         if (explanation != null) {
             headers.set("Coterie-Explanation", explanation.toJson(sinks.cluster(), steps()));
         }

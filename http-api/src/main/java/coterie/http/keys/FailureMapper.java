@@ -39,7 +39,7 @@ final class FailureMapper {
             case Failure.StorageFull _ ->
                     Problem.of(
                             ProblemCode.INSUFFICIENT_STORAGE,
-                            "the disk of the coordinating replica is full: nothing was written;"
+                            "too many replicas have a full disk: nothing was written;"
                                     + " delete data or add disk space");
             case Failure.NotReady notReady -> Problem.notReady(notReady.reason());
             case Failure.NoLease noLease ->
@@ -193,6 +193,7 @@ final class FailureMapper {
                                             + " bytes together: "
                                             + SIBLING_ADVICE)
                             .with("limit", tooLarge.limitBytes());
+
             case Change.UnissuedDot _ ->
                     Problem.badRequest(
                             "Coterie-Context covers writes that the coordinating replica never"

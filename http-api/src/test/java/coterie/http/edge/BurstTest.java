@@ -86,23 +86,23 @@ class BurstTest {
     @Test
     void queuedRequestOfDisconnectedClientIsNotExecuted() {
         // The first ones start before the next poll reveals the disconnects.
-        assertThat(writesOfClientsThatLeft(0)).isEqualTo(LoadShedder.MAX_STARTS_PER_ITERATION);
+        assertThat(writesOfClientsThatLeft()).isEqualTo(LoadShedder.MAX_STARTS_PER_ITERATION);
     }
 
     @Test
     void noRequestOfAClientThatLeftAFrozenNodeIsExecuted() {
-        assertThat(writesOfClientsThatLeft(LoadShedder.FREEZE_NANOS)).isZero();
+        api.store.mayHaveBacklog = true;
+        assertThat(writesOfClientsThatLeft()).isZero();
     }
 
     private String metrics() {
         return api.request("GET", "/metrics").text();
     }
 
-    private int writesOfClientsThatLeft(long blockedNanos) {
+    private int writesOfClientsThatLeft() {
         api.whileEventLoopsAreBlocked(() -> {
             send("DELETE", "", "");
             disconnect();
-            nanos.addAndGet(blockedNanos);
         });
         assertThat(api.request("GET", "/v1/kv/b/after-them-all").status()).isEqualTo(404);
         Await.until(

@@ -20,8 +20,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which requests start in which iteration of an event loop, and which are shed. */
 class LoadShedderTest {
@@ -96,35 +94,6 @@ class LoadShedderTest {
         assertThat(shed).isEmpty();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void requestsWaitForAnotherPollOnlyAfterAFreeze(boolean ticksFirst) {
-        assertThat(arrivalWaitsForAnotherPoll()).isFalse();
-
-        now += LoadShedder.FREEZE_NANOS;
-        if (ticksFirst) {
-            shedder.tick();
-        }
-        assertThat(arrivalWaitsForAnotherPoll()).isTrue();
-        assertThat(arrivalWaitsForAnotherPoll()).isTrue();
-
-        for (long idle = 0; idle < LoadShedder.BACKLOG_NANOS; idle += LoadShedder.TICK_NANOS) {
-            now += LoadShedder.TICK_NANOS;
-            shedder.tick();
-        }
-        assertThat(arrivalWaitsForAnotherPoll()).isFalse();
-    }
-
-    private boolean arrivalWaitsForAnotherPoll() {
-        started.clear();
-        shedder.onArrival(TIMEOUT, _ -> started.add(1), () -> shed.add(1));
-        runIteration();
-        boolean isWaiting = started.isEmpty();
-        runIteration();
-        assertThat(started).hasSize(1);
-        return isWaiting;
-    }
-
     @Test
     void newRequestDoesNotOvertakeQueuedRequests() {
         admit(0, LoadShedder.MAX_STARTS_PER_ITERATION + 1);
@@ -195,7 +164,7 @@ class LoadShedderTest {
             CountDownLatch allStarted = new CountDownLatch(requests);
             loop.execute(() -> {
                 countIterations(loop, iterations, allStarted);
-                LoadShedder nettyShedder = LoadShedder.of(loop);
+                LoadShedder nettyShedder = LoadShedder.of(loop, System::nanoTime);
                 for (int i = 0; i < requests; i++) {
                     nettyShedder.admit(
                             TimeUnit.MINUTES.toNanos(10),

@@ -94,7 +94,7 @@ public sealed interface Failure
         OVERLOADED
     }
 
-    /** The coordinating replica's disk or LMDB memory map is full; nothing was done. */
+    /** Too few replicas have space on their disk and in LMDB's memory map; nothing was done. */
     enum StorageFull implements Failure {
         FULL
     }

@@ -20,7 +20,11 @@ public enum Health {
     DISK_HUNG,
 
     /** Writes to its disk fail, or an I/O error has stopped a shard. */
-    DISK_FAILED;
+    DISK_FAILED,
+    /** A shard has no space for anything but deletes. */
+    DISK_FULL,
+    /** It cannot reach most members of its region. */
+    CUT_OFF;
 
     public boolean isDiskFault() {
         return this == DISK_SLOW || this == DISK_HUNG || this == DISK_FAILED;

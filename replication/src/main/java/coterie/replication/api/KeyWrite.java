@@ -36,6 +36,12 @@ public sealed interface KeyWrite {
         return this instanceof Store(Tombstone _);
     }
 
+    /** False if a full disk accepts the write. */
+    default boolean needsSpace() {
+        return !isDelete()
+                && !(this instanceof UpdateMap(MapUpdate update) && update.added().isEmpty());
+    }
+
     default long expiresAtMillis() {
         return this instanceof Store(Value value) ? value.expiresAtMillis() : Value.NEVER;
     }

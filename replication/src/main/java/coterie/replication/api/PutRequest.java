@@ -82,11 +82,6 @@ public record PutRequest(
                 key, action, newContext, millis, n, w, kind, timeoutNanos, trace, r, overwrite);
     }
 
-    public PutRequest withLatestWriteMillis(long millis) {
-        return new PutRequest(
-                key, action, context, millis, n, w, kind, timeoutNanos, trace, r, overwrite);
-    }
-
     public PutRequest withTrace(RequestTrace newTrace) {
         return new PutRequest(
                 key,
@@ -130,6 +125,12 @@ public record PutRequest(
                 trace,
                 r,
                 replaces);
+    }
+
+    /** The read that this write may need first. */
+    public GetRequest precedingRead(
+            @Nullable CausalContext minContext, QuorumSpec quorum, long nanos) {
+        return new GetRequest(key, minContext, null, null, quorum.kind(), nanos, trace);
     }
 
     public boolean overwrites() {

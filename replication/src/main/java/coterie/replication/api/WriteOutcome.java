@@ -16,8 +16,8 @@ public sealed interface WriteOutcome
      * @param latestWriteMillis the write's timestamp in a last-write-wins bucket, otherwise null
      * @param siblingCount how many siblings a read of the coordinator would return, or 0 if it is
      *     unknown or a map
-     * @param isPartial whether the read before the write missed its R, so that earlier values may
-     *     survive
+     * @param isPartial whether the read before the write reached too few primaries, so that earlier
+     *     values may survive
      */
     record Written(
             CausalContext context,

@@ -4,6 +4,7 @@ import coterie.replication.api.Health;
 import coterie.ring.NodeId;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -22,21 +23,24 @@ final class Candidacy {
     /** Lets every healthy voter time out first. It is finite, because they may all fail to win. */
     static final long UNFIT_DELAY_NANOS = 6_000_000_000L;
 
-    /** A longer gap between ticks means that this process was paused. */
-    static final long PAUSE_NANOS = 1_500_000_000L;
-
     /** How long a resumed node listens for a leader, whose silence was no sign of a failure. */
     static final long LISTEN_NANOS = 1_000_000_000L;
 
     private final NodeId self;
     private final Function<NodeId, Health> health;
     private final Predicate<NodeId> isReachable;
+    private final LongSupplier pauseCount;
     private @Nullable NodeId unfitLeader;
     private long turnsStartNanos;
-    private @Nullable Long lastTickNanos;
+    private long knownPauses;
     private @Nullable Long resumedNanos;
 
-    Candidacy(NodeId self, Function<NodeId, Health> health, Predicate<NodeId> isReachable) {
+    Candidacy(
+            NodeId self,
+            Function<NodeId, Health> health,
+            Predicate<NodeId> isReachable,
+            LongSupplier pauseCount) {
+        this.pauseCount = pauseCount;
         this.self = self;
         this.health = health;
         this.isReachable = isReachable;
@@ -44,13 +48,14 @@ final class Candidacy {
 
     /** Returns how long to wait beyond the election timeout. Must be called at each tick. */
     long campaignDelayNanos(List<NodeId> voters, long nowNanos) {
+        long pauses = pauseCount.getAsLong();
         // A node that is paused again while it listens does not start over, or it might never lead.
         if (resumedNanos != null) {
             resumedNanos = nowNanos - resumedNanos < LISTEN_NANOS ? resumedNanos : null;
-        } else if (lastTickNanos != null && nowNanos - lastTickNanos > PAUSE_NANOS) {
+        } else if (pauses != knownPauses) {
             resumedNanos = nowNanos;
         }
-        lastTickNanos = nowNanos;
+        knownPauses = pauses;
         if (resumedNanos != null && voters.size() > 1) {
             return Long.MAX_VALUE;
         }

@@ -64,6 +64,16 @@ public interface ClusterView {
         return Health.HEALTHY;
     }
 
+    /** Whether a request that arrives now may have waited through a pause of this node. */
+    default boolean mayHaveBacklog() {
+        return false;
+    }
+
+    /** The estimated 95th percentile of a connected peer's read latency, and otherwise 0. */
+    default long readLatencyNanos(NodeId peer) {
+        return 0;
+    }
+
     /** The highest ring epoch that any member has reported, and at least this node's own. */
     Epoch highestKnownEpoch();
 

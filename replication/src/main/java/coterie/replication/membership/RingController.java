@@ -108,7 +108,8 @@ public final class RingController {
         metadataLog.addMetadataListener(this::onMetadataChanged);
         metadataLog.addLeadershipListener(this::onLeadershipConfirmed);
         metadataLog.configureElections(
-                new Candidacy(self, port::healthOf, port::isReachable), this::reportIfDue);
+                new Candidacy(self, port::healthOf, port::isReachable, port::pauseCount),
+                this::reportIfDue);
     }
 
     public void start() {

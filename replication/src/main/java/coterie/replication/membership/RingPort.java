@@ -28,6 +28,9 @@ public interface RingPort {
     /** See {@link ClusterView#healthOf}. */
     Health healthOf(NodeId member);
 
+    /** How often this node has been paused. */
+    long pauseCount();
+
     /** The node's cluster time. */
     ClusterClock clock();
 }

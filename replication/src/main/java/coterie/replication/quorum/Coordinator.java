@@ -4,7 +4,6 @@ import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.GetRequest;
-import coterie.replication.api.KeyWrite;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
@@ -22,7 +21,7 @@ import coterie.replication.repair.hint.HintWriter;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ForwardedRequests;
 import coterie.replication.shard.PeerCall;
-import coterie.replication.shard.PeerLatencies;
+import coterie.replication.shard.PeerMonitor;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.Tracer;
 import coterie.replication.transport.message.PeerReply;
@@ -34,12 +33,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;
 import coterie.storage.HybridClock;
-import coterie.storage.Merge;
-import coterie.storage.ReplicatedRecord;
-import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
-import coterie.storage.version.Siblings;
-import coterie.storage.version.Value;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -49,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * Executes client requests for the keys of one shard (DeCandia et al., "Dynamo", SOSP 2007, §4.5).
  *
  * <p>Any node coordinates a read. A replica of the key coordinates a write, because only a replica
- * can create a dot. Other nodes forward the write in one hop.
+ * can create a dot. {@link WriteDispatch} chooses that replica.
  */
 public final class Coordinator {
 
@@ -57,7 +51,7 @@ public final class Coordinator {
     private final Replica replica;
     private final PrunedContextEntries prunedEntries;
     private final HybridClock clock = new HybridClock();
-    private final PeerWriteLatency peerWriteLatency = new PeerWriteLatency();
+
     private final HintWriter hintWriter;
     private final ForwardedRequests forwardedRequests;
 
@@ -80,10 +74,6 @@ public final class Coordinator {
     /** The source of timestamps for writes to last-write-wins buckets. */
     HybridClock clock() {
         return clock;
-    }
-
-    PeerWriteLatency peerWriteLatency() {
-        return peerWriteLatency;
     }
 
     public HintWriter hintWriter() {
@@ -148,6 +138,10 @@ public final class Coordinator {
         return shard.placement().listSize(requested == null ? bucket.kind() : requested);
     }
 
+    ReadOperation newRead(GetRequest request, QuorumSpec quorum, Consumer<ReadOutcome> listener) {
+        return new ReadOperation(shard, replica, request, quorum, listener);
+    }
+
     void read(GetRequest request, QuorumSpec quorum, Consumer<ReadOutcome> listener) {
         long deadline = shard.environment().nanos() + request.timeoutNanos();
         Consumer<ReadOutcome> onFirstAttempt =
@@ -163,13 +157,13 @@ public final class Coordinator {
                 };
         CausalContext clientContext = request.minContext();
         if (clientContext == null) {
-            new ReadOperation(shard, replica, request, quorum, listener).start();
+            newRead(request, quorum, listener).start();
         } else {
             CausalContext requiredContext =
                     clientContext.without(prunedEntries.forKey(request.key()));
             GetRequest prunedRequest =
                     request.withMinContext(requiredContext, request.timeoutNanos());
-            new ReadOperation(shard, replica, prunedRequest, quorum, onFirstAttempt).start();
+            newRead(prunedRequest, quorum, onFirstAttempt).start();
         }
     }
 
@@ -201,10 +195,10 @@ public final class Coordinator {
                         listener.accept(failure);
                     } else {
                         GetRequest retry = request.withMinContext(clusterContext, remainingNanos);
-                        new ReadOperation(shard, replica, retry, quorum, listener).start();
+                        newRead(retry, quorum, listener).start();
                     }
                 };
-        long contextTimeoutNanos = PeerLatencies.fallbackDelayNanos(timeoutNanos);
+        long contextTimeoutNanos = PeerMonitor.fallbackDelayNanos(timeoutNanos);
         new ClusterContextRead(
                         shard,
                         request.key(),
@@ -256,7 +250,7 @@ public final class Coordinator {
             Consumer<WriteOutcome> trackedListener =
                     shard.requestLimiter().releaseOnCompletion(listener);
             if (ReadBeforeWrite.isNeeded(request, quorum, bucket)) {
-                new ReadBeforeWrite(this, request, quorum, bucket, trackedListener).start(replica);
+                new ReadBeforeWrite(this, request, quorum, bucket, trackedListener).start();
             } else {
                 // A context says exactly what the write replaces.
                 put(
@@ -267,86 +261,10 @@ public final class Coordinator {
         }
     }
 
-    /**
-     * Coordinates the write if this node is a replica in an active ring and its disk is sound, and
-     * otherwise forwards it.
-     */
+    /** Executes a write that has been admitted, and needs no further read on this node. */
     public void put(PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
         PutRequest put = shard.rings().allowsCompression() ? request.compressed() : request;
-        if (!isPrimary(request.key(), quorum)) {
-            forward(put, quorum, listener);
-        } else if (!shard.healthOf(shard.self()).isDiskFault()
-                || !new WriteRedirect(this, put, quorum, LateStoragePolicy.FORWARD, listener)
-                        .tryForwardNow()) {
-            write(put, Target.primary(shard.self()), quorum, LateStoragePolicy.FORWARD, listener);
-        }
-    }
-
-    void write(
-            PutRequest request,
-            Target self,
-            QuorumSpec quorum,
-            LateStoragePolicy ifLate,
-            Consumer<WriteOutcome> listener) {
-        switch (request.action()) {
-            case KeyWrite.UpdateMap(MapUpdate update) ->
-                    new MapWritePreparation(this, request, quorum, ifLate, listener).update(update);
-            case KeyWrite.Restore restore ->
-                    new MapWritePreparation(this, request, quorum, ifLate, listener)
-                            .restore(restore);
-            case KeyWrite.Store(Value value) -> {
-                Consumer<WriteOutcome> onOutcome =
-                        request.context() != null && self.isPrimary()
-                                ? new MapWritePreparation(this, request, quorum, ifLate, listener)
-                                        .retryIfMapDeleted(value)
-                                : listener;
-                new WriteOperation(this, request, self, quorum, ifLate, onOutcome).start(value);
-            }
-            case KeyWrite.StoreTouched(Siblings siblings) ->
-                    new WriteOperation(this, request, self, quorum, ifLate, listener)
-                            .start(
-                                    new Merge.Touch(
-                                            new ReplicatedRecord(
-                                                    siblings, quorum.maxReplicaCount())),
-                                    siblings);
-            case KeyWrite.Touch _ -> throw new IllegalArgumentException("a touch must read first");
-        }
-    }
-
-    private boolean isPeer(NodeId node) {
-        return !node.equals(shard.self());
-    }
-
-    /** Forwards the write to another replica of its key. */
-    void forward(PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
-        PreferenceList preferenceList = shard.placement().readList(request.key(), quorum);
-        List<NodeId> candidates =
-                shard.rankByLatency(preferenceList.primaries()).stream()
-                        .filter(this::isPeer)
-                        .filter(node -> !quorum.isSloppy() || shard.isResponsive(node))
-                        .toList();
-        new ForwardOperation(this, request, quorum, preferenceList, candidates, listener).start();
-    }
-
-    /**
-     * Whether this node may coordinate a write when no replica can. A joining or leaving node may
-     * not, because it could leave the cluster with the only copy when the ring change is cancelled
-     * or completes.
-     */
-    boolean canCoordinateAsFallback(Key key, QuorumSpec quorum) {
-        return quorum.isSloppy()
-                && shard.areHintsEnabled()
-                && shard.rings().topology().isActiveInAllRings(shard.self())
-                && !isPrimary(key, quorum);
-    }
-
-    /** Coordinates a write that no replica has accepted, as the fallback for the first primary. */
-    void coordinateAsFallback(
-            PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
-        shard.recordEvent(Event.WRITE_COORDINATED_BY_FALLBACK);
-        PreferenceList preferenceList = shard.placement().readList(request.key(), quorum);
-        Target self = new Target(shard.self(), preferenceList.primaries().getFirst());
-        write(request, self, quorum, LateStoragePolicy.WAIT, listener);
+        new WriteDispatch(this, put, quorum, listener).advance();
     }
 
     /** Coordinates a write that another node has forwarded. */
@@ -364,10 +282,7 @@ public final class Coordinator {
                         listener.accept(new PeerReply.Refused(request.id(), shard.epoch(), reason));
                         return;
                     }
-                    coordinate(
-                            from,
-                            request,
-                            outcome -> listener.accept(toReply(request.id(), outcome)));
+                    coordinate(from, request, listener);
                 });
     }
 
@@ -389,14 +304,13 @@ public final class Coordinator {
 
     private void executeOnce(
             NodeId from, WriteRequest.ForwardWrite request, Consumer<Consumer<PeerReply>> write) {
-        forwardedRequests.executeOnce(from, request.id(), write, reply -> shard.reply(from, reply));
+        forwardedRequests.executeOnce(from, request, write, reply -> shard.reply(from, reply));
     }
 
     private void coordinate(
-            NodeId from, WriteRequest.ForwardWrite request, Consumer<WriteOutcome> listener) {
-        if (request.refuseAfterMillis() > 0 && !shard.isHealthy(shard.self())) {
-            listener.accept(LateStoragePolicy.REFUSED);
-        } else if (checkLease(request.quorum(), listener)
+            NodeId from, WriteRequest.ForwardWrite request, Consumer<PeerReply> onReply) {
+        Consumer<Failure> listener = failure -> onReply.accept(toReply(request.id(), failure));
+        if (checkLease(request.quorum(), listener)
                 && shard.requestLimiter().admitOrReject(listener)) {
             PutRequest put =
                     new PutRequest(
@@ -411,18 +325,21 @@ public final class Coordinator {
                             request.isTraced() ? new RequestTrace() : null,
                             null,
                             request.overwrites());
-            Target self = Target.primary(shard.self());
-            write(
-                    put,
-                    self,
-                    request.quorum(),
-                    new LateStoragePolicy(false, request.refuseAfterMillis() * 1_000_000L),
+            Consumer<PeerReply> respond =
                     Tracer.withTraceReply(
                             shard,
                             put.trace(),
                             from,
                             request.id(),
-                            shard.requestLimiter().releaseOnCompletion(listener)));
+                            shard.requestLimiter().releaseOnCompletion(onReply));
+            new WriteAttempt(
+                            this,
+                            put,
+                            request.quorum(),
+                            Target.primary(shard.self()),
+                            request.refuseAfterMillis() * 1_000_000L,
+                            outcome -> respond.accept(toReply(request.id(), outcome)))
+                    .start();
         }
     }
 
@@ -438,12 +355,8 @@ public final class Coordinator {
         return false;
     }
 
-    /**
-     * A replica that is not ready has not applied the write, so it replies with a rejection, which
-     * lets the sender try the next replica.
-     */
-    private PeerReply toReply(long id, WriteOutcome outcome) {
-        if (outcome.equals(LateStoragePolicy.REFUSED)) {
+    private PeerReply toReply(long id, @Nullable WriteOutcome outcome) {
+        if (outcome == null) {
             return new PeerReply.Refused(id, shard.epoch(), PeerReply.Reason.EXPIRED);
         }
         return outcome instanceof Failure.NotReady
@@ -508,7 +421,10 @@ public final class Coordinator {
                             shard,
                             request,
                             new OrdinaryKeyListingSource(shard, quorum, isCheap),
-                            list -> isCheap ? null : ListingPlan.of(request, bucket, quorum, list),
+                            list ->
+                                    isCheap
+                                            ? ListingPlan.AnyQuorum.of(quorum, list)
+                                            : AllReplicasPlan.of(request, bucket, quorum, list),
                             shard.requestLimiter()
                                     .releaseOnCompletion(
                                             new RegionCoverage(shard).ofListing(listener)))

@@ -1,76 +1,44 @@
 package coterie.replication.quorum;
 
-import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Coverage;
-import coterie.replication.api.ListRequest;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.QuorumSpec;
-import coterie.replication.api.ReplicaCount;
 import coterie.ring.NodeId;
+import coterie.replication.api.QuorumSpec;
 import coterie.ring.PreferenceList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 
 /**
- * The replicas of a partition that a listing of ordinary keys queries, and which of them it can do
- * without. It queries all, because a key that was written with a lower N is only on the first.
- *
- * <p>The methods take the replicas that have responded, each with whether it is verified.
- *
- * @param replicas the primaries for the largest of the request's, the bucket's and any earlier N
- * @param required the quorum without which the listing fails
- * @param requiresVerified whether only verified replicas count towards that quorum
- * @param expected the quorum without which the listing is partial
+ * The replicas of a partition that a listing queries, and which of them it can do without. The
+ * methods take the replicas that have responded, each with whether it is verified.
  */
-record ListingPlan(
-        List<NodeId> replicas, ReplicaSet required, boolean requiresVerified, ReplicaSet expected) {
+interface ListingPlan {
 
-    static ListingPlan of(
-            ListRequest request,
-            BucketProperties bucket,
-            QuorumSpec required,
-            PreferenceList list) {
-        int n = Math.min(Objects.requireNonNullElse(request.n(), bucket.n()), list.size());
-        int largestN = bucket.earlierN().with(bucket.n()).with(n).values().getLast();
-        ReplicaCount r = Objects.requireNonNullElse(request.r(), bucket.overlappingR(n));
-        int overlap = request.r() == null ? n - bucket.w().resolve(n) + 1 : 1;
-        Quorum expected = new Quorum(n, Math.clamp(r.resolve(n), overlap, n), required.kind());
-        return new ListingPlan(
-                list.all().subList(0, Math.min(largestN, list.size())),
-                ReplicaSet.of(list, required),
-                request.r() != null,
-                new ReplicaSet(expected, list.all().subList(0, n), List.of()));
+    List<NodeId> replicas();
+
+    /** How many replicas are queried at a time. The others are spares. */
+    int streamCount();
+
+    boolean canSucceedWith(Map<NodeId, Boolean> responses);
+
+    default Coverage coverageOf(Map<NodeId, Boolean> responses) {
+        return Coverage.COMPLETE;
     }
 
-    /** False for a replica of an earlier N only, which lacks all newer keys. */
-    boolean isPrimary(NodeId node) {
-        return required.primaries().contains(node) || expected.primaries().contains(node);
+    /** Whether a key that this replica omits needs a {@link DeletedKeyCheck}. */
+    default boolean disputesByOmission(NodeId replica) {
+        return false;
     }
 
-    boolean canSucceedWith(Map<NodeId, Boolean> responses) {
-        return hasQuorum(required, responses, requiresVerified);
-    }
+    /** Queries only as many replicas as it needs. */
+    record AnyQuorum(List<NodeId> replicas, int streamCount) implements ListingPlan {
 
-    Coverage coverageOf(Map<NodeId, Boolean> responses) {
-        // A write that an unverified primary has lost is on another one, if it still exists.
-        boolean isComplete =
-                responses.keySet().containsAll(expected.primaries())
-                        || hasQuorum(expected, responses, true);
-        return new Coverage(
-                replicas.stream().filter(node -> !responses.containsKey(node)).toList(),
-                !isComplete);
-    }
+        static AnyQuorum of(QuorumSpec quorum, PreferenceList list) {
+            return new AnyQuorum(list.primaries(), quorum.resolve(list.n()).required());
+        }
 
-    private static boolean hasQuorum(
-            ReplicaSet set, Map<NodeId, Boolean> responses, boolean onlyVerified) {
-        long count =
-                set.primaries().stream()
-                        .filter(node ->
-                                onlyVerified
-                                        ? responses.getOrDefault(node, false)
-                                        : responses.containsKey(node))
-                        .count();
-        return count >= set.quorum().required();
+        @Override
+        public boolean canSucceedWith(Map<NodeId, Boolean> responses) {
+            return responses.size() >= streamCount;
+        }
     }
 }

@@ -8,7 +8,7 @@ import coterie.replication.api.RangeRequest;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
-import coterie.replication.shard.PeerLatencies;
+import coterie.replication.shard.PeerMonitor;
 import coterie.replication.shard.PendingCalls;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
@@ -43,12 +43,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class RangeQuorumRead extends Operation<Failure>
         implements PendingCalls.ReplyHandler<RangePage> {
-
-    /**
-     * Added to the hedge delay, which is estimated from single-key reads, because a scan takes
-     * longer.
-     */
-    private static final long SCAN_ALLOWANCE_NANOS = 20_000_000;
 
     private final RangeSource source;
     private final KeyRange keys;
@@ -113,7 +107,7 @@ final class RangeQuorumRead extends Operation<Failure>
                 shard.rings().metadata().supports(ClusterVersion.V0_4)
                         && source.isAgreementSufficient(keys.partition());
         this.maxRunKeys = canUseRuns ? search.maxRunKeys() : DeletedRun.DISABLED;
-        List<NodeId> ranked = new ArrayList<>(shard.rankByLatency(round.primaries()));
+        List<NodeId> ranked = new ArrayList<>(shard.peers().rank(round.primaries()));
         if (search.laggingReplica() != null) {
             ranked.sort(
                     Comparator.comparing((NodeId node) -> !shard.isResponsive(node))
@@ -135,14 +129,14 @@ final class RangeQuorumRead extends Operation<Failure>
         armDeadline();
         if (!awaited.isEmpty()) {
             schedule(
-                    PeerLatencies.fallbackDelayNanos(remainingNanos()),
+                    PeerMonitor.fallbackDelayNanos(remainingNanos()),
                     () -> {
                         awaited.clear();
                         compareIfReady();
                     });
             // The primaries for an N that the client has named are worth the full wait.
             if (!Objects.equals(request.n(), source.otherN())) {
-                schedule(StallDetector.LATE_PAGE_NANOS, this::probeAwaited);
+                schedule(PeerMonitor.PROBE_INTERVAL_NANOS, () -> awaited.forEach(this::probe));
             }
         }
         queryQuorum();
@@ -154,15 +148,17 @@ final class RangeQuorumRead extends Operation<Failure>
         }
     }
 
-    private void probeAwaited() {
-        StallDetector detector =
-                new StallDetector(
-                        shard(),
-                        stalled -> {
-                            awaited.remove(stalled);
-                            compareIfReady();
+    private void probe(NodeId node) {
+        shard().peers()
+                .probe(
+                        node,
+                        keys.partition(),
+                        state -> {
+                            if (state == ReplicaState.TIMEOUT) {
+                                awaited.remove(node);
+                                compareIfReady();
+                            }
                         });
-        awaited.forEach(node -> detector.suspect(node, keys.partition()));
     }
 
     private void queryQuorum() {
@@ -177,10 +173,7 @@ final class RangeQuorumRead extends Operation<Failure>
                         .toList();
         List<NodeId> initialTargets = uncontacted.stream().filter(preferred::contains).toList();
         uncontacted.removeAll(initialTargets);
-        schedule(
-                SCAN_ALLOWANCE_NANOS
-                        + shard().latencies().hedgeAfterNanos(initialTargets.getLast()),
-                this::queryRemaining);
+        schedule(shard().peers().bypassDelayNanos(initialTargets.getLast()), this::queryRemaining);
         initialTargets.forEach(node -> query(node, node.equals(initialTargets.getFirst())));
     }
 
@@ -218,7 +211,7 @@ final class RangeQuorumRead extends Operation<Failure>
     @Override
     public void onReply(NodeId from, RangePage page) {
         if (!page.countsForQuorum()) {
-            shard().latencies().markStale(from, shard().environment().nanos());
+            shard().peers().markStale(from);
             onFailed(from, ReplicaState.UNVERIFIED);
             return;
         }

@@ -2,7 +2,6 @@ package coterie.replication.quorum;
 
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
-import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyWrite;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
@@ -10,7 +9,6 @@ import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.quorum.replica.Replica;
 import coterie.replication.shard.ShardContext;
 import coterie.storage.Change;
 import coterie.storage.version.CausalContext;
@@ -19,7 +17,6 @@ import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import java.util.Objects;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A write that depends on the key's current values: a touch, or a delete, overwrite or session
@@ -51,7 +48,7 @@ final class ReadBeforeWrite {
         this.deadline = shard.environment().nanos() + request.timeoutNanos();
     }
 
-    /** For a map update, {@link MapWritePreparation} does the read. */
+    /** For a map update, {@link WriteAttempt} does the read. */
     static boolean isNeeded(PutRequest request, QuorumSpec quorum, BucketProperties bucket) {
         boolean isSessionPut =
                 quorum.kind() == Quorum.Kind.SESSION && request.action() instanceof KeyWrite.Store;
@@ -71,7 +68,7 @@ final class ReadBeforeWrite {
         return bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS;
     }
 
-    void start(Replica localReplica) {
+    void start() {
         QuorumSpec readQuorum = quorum.forPrecedingRead(request.r(), bucket);
         if (request.n() == null) {
             readQuorum =
@@ -80,35 +77,26 @@ final class ReadBeforeWrite {
         }
         if (request.action() instanceof KeyWrite.Touch(long expiresAtMillis)) {
             coordinator.read(
-                    readRequest(request.context(), request.timeoutNanos()),
+                    request.precedingRead(request.context(), quorum, request.timeoutNanos()),
                     readQuorum,
                     onSuccess(read -> touch(read, expiresAtMillis)));
             return;
         }
         Consumer<ReadOutcome> onRead = onSuccess(read -> supersede(read.siblings(), listener));
         if (quorum.kind() == Quorum.Kind.SESSION) {
-            coordinator.read(readRequest(null, request.timeoutNanos()), readQuorum, onRead);
+            coordinator.read(
+                    request.precedingRead(null, quorum, request.timeoutNanos()),
+                    readQuorum,
+                    onRead);
         } else {
             // The write needs only W, so a read that misses R must leave it time.
-            new ReadOperation(
-                            shard,
-                            localReplica,
-                            readRequest(null, request.timeoutNanos() / 2),
+            coordinator
+                    .newRead(
+                            request.precedingRead(null, quorum, request.timeoutNanos() / 2),
                             readQuorum,
                             onRead)
-                    .startBeforeWrite(siblings -> supersede(siblings, this::respondAsPartial));
+                    .startBeforeWrite((siblings, _) -> supersede(siblings, this::respondAsPartial));
         }
-    }
-
-    private GetRequest readRequest(@Nullable CausalContext minContext, long timeoutNanos) {
-        return new GetRequest(
-                request.key(),
-                minContext,
-                null,
-                null,
-                quorum.kind(),
-                timeoutNanos,
-                request.trace());
     }
 
     private Consumer<ReadOutcome> onSuccess(Consumer<ReadOutcome.Read> next) {

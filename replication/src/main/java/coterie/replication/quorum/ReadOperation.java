@@ -10,7 +10,7 @@ import coterie.replication.api.ReadOutcome;
 import coterie.replication.quorum.replica.Replica;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
-import coterie.replication.shard.PeerLatencies;
+import coterie.replication.shard.PeerMonitor;
 import coterie.replication.shard.PendingCalls;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
@@ -24,6 +24,7 @@ import coterie.storage.version.DivergedException;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +51,7 @@ final class ReadOperation extends Operation<ReadOutcome>
     private Round round;
     private int wantedReplies;
     private Stage stage = Stage.GATHERING;
-    private @Nullable Consumer<Siblings> onQuorumMissed;
+    private @Nullable BiConsumer<Siblings, Failure> onQuorumMissed;
 
     private enum Stage {
         GATHERING,
@@ -74,17 +75,17 @@ final class ReadOperation extends Operation<ReadOutcome>
         this.quorum = quorum;
         PreferenceList list = shard.placement().readList(request.key(), quorum);
         this.round = Round.of(List.of(list), quorum);
-        this.rankedPrimaries = shard.rankByLatency(round.primaries());
+        this.rankedPrimaries = shard.peers().rank(round.primaries());
         this.wantedReplies = round.quorum().required();
     }
 
     /**
      * Reads the values that a write is about to replace, which need no write-back.
      *
-     * @param onMissed receives the merge of all replies if they are too few, instead of the
-     *     listener
+     * @param onMissed receives the merge of all replies if too few are from primaries, instead of
+     *     the listener
      */
-    void startBeforeWrite(Consumer<Siblings> onMissed) {
+    void startBeforeWrite(BiConsumer<Siblings, Failure> onMissed) {
         onQuorumMissed = onMissed;
         start();
     }
@@ -96,7 +97,7 @@ final class ReadOperation extends Operation<ReadOutcome>
             scheduleHedge();
             if (quorum.isSloppy()) {
                 schedule(
-                        PeerLatencies.fallbackDelayNanos(request.timeoutNanos()),
+                        PeerMonitor.fallbackDelayNanos(request.timeoutNanos()),
                         this::onSlowReplies);
             }
         }
@@ -189,7 +190,7 @@ final class ReadOperation extends Operation<ReadOutcome>
         NodeId slowest = rankedPrimaries.getFirst();
         for (NodeId primary : rankedPrimaries) {
             if (!round.wasContacted(primary)) {
-                schedule(shard().latencies().hedgeAfterNanos(slowest), this::hedge);
+                schedule(shard().peers().hedgeDelayNanos(slowest), this::hedge);
                 return;
             }
             slowest = primary;
@@ -221,7 +222,7 @@ final class ReadOperation extends Operation<ReadOutcome>
     private void pollWhileGathering() {
         if (stage == Stage.GATHERING) {
             schedule(
-                    PeerLatencies.fallbackDelayNanos(request.timeoutNanos()),
+                    PeerMonitor.fallbackDelayNanos(request.timeoutNanos()),
                     this::pollWhileGathering);
             advance();
         }
@@ -263,7 +264,7 @@ final class ReadOperation extends Operation<ReadOutcome>
         }
         if (!reply.verified()) {
             shard().recordEvent(Event.REPLICA_UNVERIFIED);
-            shard().latencies().markStale(from, shard().environment().nanos());
+            shard().peers().markStale(from);
         }
         if (!round.targetOf(from).isPrimary()
                 && !reply.matchesDigest()
@@ -319,19 +320,24 @@ final class ReadOperation extends Operation<ReadOutcome>
         }
     }
 
-    /**
-     * The reachable primaries that have yet to respond, if the quorum depends on a fallback that
-     * has no record. Such a fallback knows nothing of the writes that the primaries received.
-     */
-    private List<NodeId> awaitedPrimaries() {
-        if (emptyFallbacks.isEmpty()) {
-            return List.of();
-        }
-        Round withoutEmptyFallbacks = round;
+    /** A fallback knows nothing of the writes that only the primaries have received. */
+    private boolean lacksPrimariesForWrite() {
+        return onQuorumMissed != null
+                && round.progress() == QuorumProgress.MET
+                && !round.hasEnoughPrimaries();
+    }
+
+    private boolean dependsOnEmptyFallback() {
+        Round without = round;
         for (NodeId fallback : emptyFallbacks) {
-            withoutEmptyFallbacks = withoutEmptyFallbacks.withState(fallback, ReplicaState.FAILED);
+            without = without.withState(fallback, ReplicaState.FAILED);
         }
-        if (withoutEmptyFallbacks.progress() == QuorumProgress.MET) {
+        return !emptyFallbacks.isEmpty() && without.progress() != QuorumProgress.MET;
+    }
+
+    /** The reachable primaries that have yet to respond, if fallbacks cannot replace them. */
+    private List<NodeId> awaitedPrimaries() {
+        if (!dependsOnEmptyFallback() && !lacksPrimariesForWrite()) {
             return List.of();
         }
         List<Target> pendingTargets = round.awaitedTargets();
@@ -364,6 +370,10 @@ final class ReadOperation extends Operation<ReadOutcome>
     }
 
     private void onQuorumMet() {
+        if (lacksPrimariesForWrite()) {
+            fail(Event.QUORUM_IMPOSSIBLE);
+            return;
+        }
         Siblings merged = replies.merged();
         QuorumReceipt receipt = round.receipt(shard().self(), shard().epoch());
         boolean mustBeMonotonic = round.quorum().isStrictMajority() || dependsOnJoiningNode();
@@ -422,7 +432,8 @@ final class ReadOperation extends Operation<ReadOutcome>
         } else {
             stage = Stage.RESPONDED;
             endWithoutResult();
-            onQuorumMissed.accept(replies.merged());
+            onQuorumMissed.accept(
+                    replies.merged(), round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
         }
     }
 

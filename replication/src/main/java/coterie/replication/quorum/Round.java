@@ -399,6 +399,44 @@ final class Round {
                 outcome);
     }
 
+    /**
+     * The failure of a write that nobody has applied. It blames full disks only if they alone
+     * prevent the quorum.
+     */
+    Failure notApplied() {
+        for (ReplicaSet set : replicaSets) {
+            long withSpace =
+                    set.primaries().stream()
+                            .filter(primary -> positionState(primary) != ReplicaState.FULL)
+                            .count();
+            if (withSpace < set.quorum().required()) {
+                return Failure.StorageFull.FULL;
+            }
+        }
+        return quorumNotMet(Failure.Outcome.NOTHING_DONE);
+    }
+
+    /**
+     * Whether each replica set has its quorum of verified primaries, or a response from all its
+     * primaries.
+     */
+    boolean hasEnoughPrimaries() {
+        for (ReplicaSet set : replicaSets) {
+            int verified = 0;
+            int unverified = 0;
+            for (ReplicaReport report : reports) {
+                if (set.primaries().contains(report.replica().node())) {
+                    verified += report.state() == ReplicaState.OK ? 1 : 0;
+                    unverified += report.state() == ReplicaState.UNVERIFIED ? 1 : 0;
+                }
+            }
+            if (verified < set.quorum().required() && verified + unverified < set.quorum().n()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** Whether the request needs a quorum in more than one replica set. */
     boolean isJointQuorum() {
         return replicaSets.size() > 1;

@@ -61,9 +61,9 @@ final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMe
         if (!hasEnded()) {
             Target primary = Target.primary(node);
             round = round.withState(primary, ReplicaState.PENDING);
-            writesToAll |= !shard().canCoordinate(node);
+            writesToAll |= !shard().peers().isAvailable(node);
             if (!writesToAll) {
-                schedule(shard().latencies().stallThresholdNanos(node), this::hedge);
+                schedule(shard().peers().bypassDelayNanos(node), this::hedge);
             }
             replicate(primary, new ReplicatedRecord(merged, replicaCount));
         }

@@ -1,6 +1,5 @@
 package coterie.replication.quorum;
 
-import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Health;
@@ -10,14 +9,12 @@ import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.PeerLatencies;
+import coterie.replication.shard.PeerMonitor;
 import coterie.replication.shard.ReplicationOperation;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import coterie.storage.Change;
 import coterie.storage.CommitStep;
-import coterie.storage.CoordinatedWrite;
-import coterie.storage.HybridClock;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StoreWriteAsHint;
@@ -27,7 +24,6 @@ import coterie.storage.UpdateOutcome;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
-import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -35,8 +31,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Coordinates a client's write. It runs on a replica, or in a sloppy quorum on a fallback if no
- * replica was reachable.
+ * Applies a client's write on its coordinator, and replicates it.
  *
  * <p>The node merges the write and creates its dot. It sends the merged record to the other
  * primaries while its own disk syncs, so a write that waits for all of them has the latency of one
@@ -55,7 +50,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     private final Target self;
     private final QuorumSpec quorum;
     private final boolean isLastWriteWins;
-    private final @Nullable WriteRedirect redirect;
+    private final WritePlan plan;
     private final List<NodeId> hintedPrimaries = new ArrayList<>(0);
     private Round round;
     private CausalContext responseContext = CausalContext.EMPTY;
@@ -66,7 +61,11 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     private @Nullable Long latestMillis;
 
     private boolean hasResponded;
-    private Environment.@Nullable Timer slowDiskTimer;
+    private Environment.@Nullable Timer patienceTimer;
+
+    /** Set once the write is withdrawn. The storage writer's thread reads it. */
+    private volatile @Nullable Runnable onDropped;
+
     private long sentNanos;
     private boolean hasPeerAcknowledged;
 
@@ -78,7 +77,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             PutRequest request,
             Target self,
             QuorumSpec quorum,
-            LateStoragePolicy ifLate,
+            boolean isLastWriteWins,
             Consumer<WriteOutcome> listener) {
         super(
                 coordinator.shard(),
@@ -90,105 +89,54 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         this.request = request;
         this.self = self;
         this.quorum = quorum;
-        this.isLastWriteWins =
-                !(request.action() instanceof KeyWrite.UpdateMap)
-                        && shard().rings().bucketProperties(key().bucket()).conflict()
-                                == BucketProperties.Conflict.LAST_WRITE_WINS;
-        this.redirect =
-                ifLate.equals(LateStoragePolicy.WAIT)
-                        ? null
-                        : new WriteRedirect(coordinator, request, quorum, ifLate, listener);
-        this.round = WritePlan.of(shard(), key(), quorum, self);
-    }
-
-    /** Starts a touch, or on a primary the update of a map. */
-    void start(Update update, Siblings readSiblings) {
-        prepare();
-        reserveMemory(readSiblings.heapBytes());
-        store(update);
-    }
-
-    private void prepare() {
-        armDeadline();
-        for (Target target : round.awaitedTargets()) {
-            boolean isUnavailablePrimary =
-                    target.isPrimary() && !WritePlan.isAvailable(shard(), target.node());
-            if (isUnavailablePrimary && shard().areHintsEnabled()) {
-                hintedPrimaries.add(target.node());
-            }
-        }
-    }
-
-    /** Starts a put or a delete. */
-    void start(Value value) {
-        prepare();
-        long wallMillis = shard().environment().wallMillis();
-        if (isLastWriteWins) {
-            storeLastWriteWins(value, wallMillis);
-        } else {
-            store(value, request.context(), wallMillis);
-        }
+        this.isLastWriteWins = isLastWriteWins;
+        this.plan = new WritePlan(shard(), request, quorum, self);
+        this.round = plan.newRound(true);
     }
 
     /**
-     * Replaces every value of the key on this node, with a later timestamp. A fallback first reads
-     * its hints for all primaries, because the latest write may be in the hint for a different
-     * primary.
+     * Starts the timers.
+     *
+     * @param patienceNanos if not 0, the write is withdrawn unless it has a dot after this time
+     * @param onWithdrawn runs instead of the listener, once the storage has confirmed that it
+     *     dropped the write
      */
-    private void storeLastWriteWins(Value value, long wallMillis) {
-        if (self.isPrimary()) {
-            storeLastWriteWins(value, Siblings.NONE, wallMillis);
-        } else {
-            shard().engine()
-                    .readWithHints(
-                            key(),
-                            current -> {
-                                if (!hasEnded()) {
-                                    storeLastWriteWins(value, current.siblings(), wallMillis);
-                                }
+    WriteOperation prepare(long patienceNanos, Runnable onWithdrawn) {
+        armDeadline();
+        if (patienceNanos > 0) {
+            patienceTimer =
+                    schedule(
+                            patienceNanos,
+                            () -> {
+                                onDropped = onWithdrawn;
+                                shard().engine().dropAbandonedUpdate(key());
                             });
         }
+        return this;
     }
 
     /**
-     * @param hintedSiblings values to replace in addition to those in the record being written
+     * Stores nothing if W is known to be impossible, so that the client can safely go elsewhere.
      */
-    private void storeLastWriteWins(Value value, Siblings hintedSiblings, long wallMillis) {
-        CausalContext context = request.context();
-        if (!hintedSiblings.context().isEmpty()) {
-            context =
-                    context == null
-                            ? hintedSiblings.context()
-                            : hintedSiblings.context().join(context);
+    void start(Update write, Siblings readSiblings) {
+        Failure failure = plan.certainFailure(round);
+        if (failure != null) {
+            shard().recordEvent(Event.QUORUM_IMPOSSIBLE);
+            finish(failure);
+        } else if (!hasEnded()) {
+            reserveMemory(readSiblings.heapBytes());
+            store(write);
         }
-        Sibling latestSibling = hintedSiblings.lastWritten();
-        long minimumMillis =
-                coordinator.clock().minTimestamp(wallMillis, request.latestWriteMillis());
-        store(
-                value,
-                context,
-                latestSibling == null
-                        ? minimumMillis
-                        : Math.max(
-                                minimumMillis, HybridClock.after(latestSibling.writtenAtMillis())));
-    }
-
-    private void store(Value value, @Nullable CausalContext context, long timestampMillis) {
-        CoordinatedWrite write =
-                new CoordinatedWrite(
-                        context,
-                        value,
-                        timestampMillis,
-                        quorum.maxReplicaCount(),
-                        shard().settings().siblingLimits(),
-                        isLastWriteWins,
-                        coordinator.prunedEntries().forKey(key()),
-                        shard().clusterClock().millis(),
-                        request.overwrites());
-        store(write);
     }
 
     private void store(Update write) {
+        for (Target target : round.awaitedTargets()) {
+            if (target.isPrimary()
+                    && !plan.isResponsive(target.node())
+                    && shard().areHintsEnabled()) {
+                hintedPrimaries.add(target.node());
+            }
+        }
         NodeId primary = self.fallbackFor();
         Slot slot = primary == null ? new Slot.LocalReplica(key()) : new Slot.Hint(primary, key());
         List<CommitStep> steps = new ArrayList<>(1 + hintedPrimaries.size());
@@ -202,18 +150,6 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             }
         }
         shard().engine().update(steps);
-        if (redirect != null) {
-            slowDiskTimer = schedule(redirect.slowThresholdNanos(), this::onSlowDisk);
-        }
-    }
-
-    private void onSlowDisk() {
-        // Replicas in other regions get hints too, but are not part of a local quorum.
-        long unavailable = hintedPrimaries.stream().filter(round.primaries()::contains).count();
-        boolean canDoWithoutSelf = round.quorum().required() + unavailable < round.quorum().n();
-        if (redirect != null && payload == null && !redirect.tryWithdraw(canDoWithoutSelf)) {
-            slowDiskTimer = schedule(WriteRedirect.RECHECK_NANOS, this::onSlowDisk);
-        }
     }
 
     /**
@@ -226,7 +162,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         if (!hasResponded) {
             shard().recordEvent(Event.REPLANNED);
             abandonRequests();
-            round = WritePlan.of(shard(), key(), quorum, self);
+            round = plan.newRound(true);
             sendTo(round.awaitedTargets());
             checkQuorum();
         }
@@ -238,7 +174,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
      */
     @Override
     public boolean isCallerWaiting() {
-        return (redirect == null || !redirect.isWithdrawn())
+        return onDropped == null
                 && remainingNanos() > 0
                 && !shard().recordMemory().isLimitReached();
     }
@@ -256,8 +192,8 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         if (hasEnded()) {
             return;
         }
-        if (slowDiskTimer != null) {
-            slowDiskTimer.cancel();
+        if (patienceTimer != null) {
+            patienceTimer.cancel();
         }
         sentNanos = shard().environment().nanos();
         responseContext =
@@ -271,13 +207,13 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             reserveSharedMemory(key(), store.record().siblings().heapBytes());
         }
         if (sparesFallbacks()) {
-            round = WritePlan.ofPrimaries(shard(), key(), quorum, self);
+            round = plan.newRound(false);
         }
         List<Target> peers = round.awaitedTargets();
         peers.remove(self);
         sendTo(peers);
         if (quorum.isSloppy() && !hasEnded()) {
-            schedule(PeerLatencies.fallbackDelayNanos(request.timeoutNanos()), this::onSlowReplies);
+            schedule(PeerMonitor.fallbackDelayNanos(request.timeoutNanos()), this::onSlowReplies);
             addFallbacksForSlowDisks();
         }
     }
@@ -343,7 +279,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
 
     /** Sends the write to the next fallback for the primary. Returns false if there is none. */
     private boolean tryFallback(NodeId primary) {
-        Target fallback = WritePlan.nextFallbackFor(shard(), primary, round);
+        Target fallback = plan.nextTargetFor(primary, round);
         if (fallback != null) {
             shard().recordEvent(Event.WRITE_FELL_BACK);
             send(fallback);
@@ -360,7 +296,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             case UpdateOutcome.Durable _ -> onLocalResult(ReplicaState.OK);
             case UpdateOutcome.Failed _ -> onLocalResult(ReplicaState.FAILED);
             case UpdateOutcome.InvalidWrite rejection ->
-                    reject(new WriteOutcome.Rejected(rejection.reason()));
+                    finish(new WriteOutcome.Rejected(rejection.reason()));
             case UpdateOutcome.Rejected rejected -> onStorageRejected(rejected.cause());
         }
     }
@@ -372,46 +308,39 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     private void onStorageRejected(UpdateOutcome.Cause cause) {
-        long remainingNanos = remainingNanos();
-        if (redirect != null && redirect.shouldForward(cause, remainingNanos)) {
-            endWithoutResult();
-            redirect.forward(cause, remainingNanos);
-            return;
-        }
+
         switch (cause) {
-            case OVERLOADED -> reject(Failure.Overloaded.OVERLOADED);
-            case FULL -> reject(Failure.StorageFull.FULL);
+            case OVERLOADED -> finish(Failure.Overloaded.OVERLOADED);
+            case FULL -> finish(Failure.StorageFull.FULL);
             case EXPIRED -> onDroppedByStorage();
-            case DIVERGED -> onLocalResult(ReplicaState.FAILED);
+            case DIVERGED -> finish(round.withState(self, ReplicaState.FAILED).notApplied());
             case CLOSED ->
-                    reject(new Failure.NotReady("the storage of " + shard().self() + " is closed"));
+                    finish(new Failure.NotReady("the storage of " + shard().self() + " is closed"));
         }
     }
 
     private void onDroppedByStorage() {
-        if (remainingNanos() > 0) {
+        Runnable onWithdrawn = onDropped;
+        if (onWithdrawn != null) {
+            endWithoutResult();
+            onWithdrawn.run();
+        } else if (remainingNanos() > 0) {
             shard().recordEvent(Event.REQUEST_SHED);
-            reject(Failure.Overloaded.OVERLOADED);
+            finish(Failure.Overloaded.OVERLOADED);
         } else {
             onDeadline();
         }
     }
 
-    private void reject(WriteOutcome outcome) {
-        endWithoutResult();
-        listener().accept(outcome);
-    }
-
     @Override
     protected void onReplicaResult(NodeId node, ReplicaState state) {
         tracer().recordReply(node, state);
-        if (state == ReplicaState.OK && !node.equals(self.node()) && countsTowardsQuorum(node)) {
-            long nowNanos = shard().environment().nanos();
-            coordinator.peerWriteLatency().recordAck(node, nowNanos);
-            if (!hasPeerAcknowledged) {
-                hasPeerAcknowledged = true;
-                coordinator.peerWriteLatency().recordLatency(nowNanos - sentNanos);
-            }
+        if (state == ReplicaState.OK
+                && !hasPeerAcknowledged
+                && !node.equals(self.node())
+                && countsTowardsQuorum(node)) {
+            hasPeerAcknowledged = true;
+            shard().peers().recordWriteLatency(shard().environment().nanos() - sentNanos);
         }
         NodeId primary = round.targetOf(node).intendedPrimary();
         round = round.withState(node, state);

@@ -1,83 +1,123 @@
 package coterie.replication.quorum;
 
+import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.KeyWrite;
+import coterie.replication.api.PutRequest;
 import coterie.replication.api.QuorumSpec;
+import coterie.replication.shard.Availability;
 import coterie.replication.shard.ShardContext;
-import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import coterie.ring.Topology;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the targets of a write in the active rings: each primary, or a fallback if the primary is
- * unreachable.
+ * Selects the targets of a write in the active rings: each primary, or a fallback that is more
+ * likely to respond.
+ *
+ * @param self this node, as a primary or as the fallback for one
  */
-final class WritePlan {
+record WritePlan(ShardContext shard, PutRequest request, QuorumSpec quorum, Target self) {
 
-    private WritePlan() {}
+    /** Maps are excluded: counter folding cannot tell when a running total in a hint is final. */
+    static boolean mayCoordinateAsFallback(
+            ShardContext shard, PutRequest request, QuorumSpec quorum) {
+        return quorum.isSloppy()
+                && canHoldHints(shard, shard.self())
+                && !(request.action() instanceof KeyWrite.UpdateMap)
+                && !(request.action() instanceof KeyWrite.Restore);
+    }
+
+    /** A joining or leaving node could leave the cluster before it delivers its hints. */
+    private static boolean canHoldHints(ShardContext shard, NodeId node) {
+        return shard.areHintsEnabled() && shard.rings().topology().isActiveInAllRings(node);
+    }
 
     /**
      * Returns a round in which all targets are pending. If this node began as a fallback and a ring
      * change has made it a primary, it is targeted as a primary.
-     *
-     * @param self this node, as a primary or as the fallback for one
      */
-    static Round of(ShardContext shard, Key key, QuorumSpec quorum, Target self) {
-        Round plan = newRound(shard, key, quorum);
-        Target localTarget =
-                plan.recipients().contains(self.node()) ? Target.primary(self.node()) : self;
-        plan = plan.withState(localTarget, ReplicaState.PENDING);
-        for (NodeId recipient : plan.recipients()) {
-            if (!recipient.equals(localTarget.intendedPrimary())) {
-                Target fallback =
-                        isAvailable(shard, recipient) || !plan.primaries().contains(recipient)
-                                ? null
-                                : nextFallbackFor(shard, recipient, plan);
-                Target target = fallback == null ? Target.primary(recipient) : fallback;
-                plan = plan.withState(target, ReplicaState.PENDING);
+    Round newRound(boolean usesFallbacks) {
+        Round round = Round.of(shard.placement().writeLists(request.key(), quorum), quorum);
+        Topology topology = shard.rings().topology();
+        if (topology.hasSeveralRegions()) {
+            round =
+                    round.withRecipients(
+                            topology.writeReplicas(
+                                    shard.rings().partitionOf(request.key()),
+                                    quorum.maxReplicaCount()));
+        }
+        Target local =
+                round.recipients().contains(self.node()) ? Target.primary(self.node()) : self;
+        round = round.withState(local, ReplicaState.PENDING);
+        // The primaries that are down choose first, because the others may yet respond.
+        List<NodeId> replaceable = new ArrayList<>(0);
+        int downCount = 0;
+        for (NodeId node : round.recipients()) {
+            if (node.equals(local.intendedPrimary())) {
+                continue;
+            }
+            if (!usesFallbacks || isResponsive(node) || !round.primaries().contains(node)) {
+                round = round.withState(Target.primary(node), ReplicaState.PENDING);
+            } else {
+                replaceable.add(isDown(node) ? downCount++ : replaceable.size(), node);
             }
         }
-        return plan;
-    }
-
-    /** Returns a round in which all replicas are pending, whether they are reachable or not. */
-    static Round ofPrimaries(ShardContext shard, Key key, QuorumSpec quorum, Target self) {
-        Round plan = newRound(shard, key, quorum).withState(self, ReplicaState.PENDING);
-        for (NodeId recipient : plan.recipients()) {
-            plan = plan.withState(Target.primary(recipient), ReplicaState.PENDING);
+        for (NodeId primary : replaceable) {
+            Target target = nextTargetFor(primary, round);
+            round =
+                    round.withState(
+                            target == null ? Target.primary(primary) : target,
+                            ReplicaState.PENDING);
         }
-        return plan;
+        return round;
     }
 
-    private static Round newRound(ShardContext shard, Key key, QuorumSpec quorum) {
-        Round round = Round.of(shard.placement().writeLists(key, quorum), quorum);
-        Topology topology = shard.rings().topology();
-        return topology.hasSeveralRegions()
-                ? round.withRecipients(
-                        topology.writeReplicas(
-                                shard.rings().partitionOf(key), quorum.maxReplicaCount()))
-                : round;
+    /** The most promising node for the primary's position that has not been contacted, or null. */
+    @Nullable Target nextTargetFor(NodeId primary, Round round) {
+        Target fallback =
+                round.nextFallbackFor(
+                        primary, node -> isResponsive(node) && canHoldHints(shard, node));
+        if (fallback != null) {
+            return fallback;
+        }
+        return !round.wasContacted(primary) && !isDown(primary)
+                ? Target.primary(primary)
+                : round.nextFallbackFor(
+                        primary, node -> !isDown(node) && canHoldHints(shard, node));
     }
 
-    static boolean isAvailable(ShardContext shard, NodeId node) {
-        return node.equals(shard.self()) || shard.isResponsive(node);
+    /** Returns the failure if the targets that are down make the quorum impossible. */
+    @Nullable Failure certainFailure(Round planned) {
+        Round round = planned;
+        for (Target target : planned.awaitedTargets()) {
+            if (isDown(target.node())) {
+                round =
+                        round.withState(
+                                target,
+                                shard.canSendTo(target.node())
+                                        ? ReplicaState.FULL
+                                        : ReplicaState.UNREACHABLE);
+            }
+        }
+        return round.progress() == QuorumProgress.IMPOSSIBLE ? round.notApplied() : null;
     }
 
-    /** Returns null if no fallback remains or hints are disabled. */
-    static @Nullable Target nextFallbackFor(ShardContext shard, NodeId primary, Round plan) {
-        return shard.areHintsEnabled()
-                ? plan.nextFallbackFor(primary, node -> canBeFallback(shard, node))
-                : null;
+    boolean isResponsive(NodeId node) {
+        return availabilityOf(node).isBetterThan(Availability.UNRESPONSIVE);
     }
 
-    /**
-     * Excludes joining and leaving nodes, which could leave the cluster before they deliver the
-     * hint.
-     */
-    private static boolean canBeFallback(ShardContext shard, NodeId node) {
-        return shard.rings().topology().isActiveInAllRings(node)
-                && !node.equals(shard.self())
-                && shard.isResponsive(node);
+    private boolean isDown(NodeId node) {
+        return availabilityOf(node) == Availability.DOWN;
+    }
+
+    /** The local storage answers for itself. */
+    private Availability availabilityOf(NodeId node) {
+        return node.equals(self.node())
+                ? Availability.AVAILABLE
+                : shard.peers().availabilityFor(request.action(), node);
     }
 }

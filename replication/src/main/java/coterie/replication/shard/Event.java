@@ -24,7 +24,7 @@ public enum Event {
     WRITE_FORWARDED,
     /** A replica rejected a forwarded write, so the write was routed again. */
     FORWARD_TRIED_NEXT,
-    /** A key's replicas were probed before a write was forwarded. */
+    /** A write waited for the probe of a replica before it was forwarded. */
     FORWARD_PROBED,
     /** A duplicate of a forwarded write received the cached reply. */
     FORWARD_REPLY_REPEATED("forward-answered-again"),
@@ -35,6 +35,8 @@ public enum Event {
     /** A request was rejected because the node was overloaded. */
     REQUEST_SHED,
     REQUEST_TIMED_OUT,
+    /** A shard did not run for about a second or more, so its input may be stale. */
+    SHARD_PAUSED,
     /** A request failed early, because its quorum could no longer be met. */
     QUORUM_IMPOSSIBLE,
     LATE_REPLY_IGNORED,

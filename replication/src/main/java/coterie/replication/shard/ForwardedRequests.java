@@ -1,7 +1,9 @@
 package coterie.replication.shard;
 
 import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.NodeId;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 
 /**
@@ -18,37 +20,56 @@ public final class ForwardedRequests {
     private final Environment environment;
     private final EventListener events;
     private final int capacity;
+    private final BiPredicate<NodeId, PeerRequest<?>> mayBeStale;
     private final RecentReplies recent = new RecentReplies();
 
     public ForwardedRequests(ShardContext shard) {
-        this(shard.environment(), shard::recordEvent, shard.scaleToShardMemory(MAX_ENTRIES));
+        this(
+                shard.environment(),
+                shard::recordEvent,
+                shard.scaleToShardMemory(MAX_ENTRIES),
+                new BacklogFilter(shard)::mayBeStale);
     }
 
-    ForwardedRequests(Environment environment, EventListener events, int capacity) {
+    ForwardedRequests(
+            Environment environment,
+            EventListener events,
+            int capacity,
+            BiPredicate<NodeId, PeerRequest<?>> mayBeStale) {
+        this.mayBeStale = mayBeStale;
         this.capacity = capacity;
         this.environment = environment;
         this.events = events;
     }
 
     /**
-     * Runs the write unless it is a duplicate. A duplicate gets the cached reply, or is ignored
-     * while the original is still running. Rejections are cached too: the sender has then tried
-     * another replica, so executing a duplicate would create a second sibling.
+     * Runs the write unless it is a duplicate or {@linkplain BacklogFilter may be stale}. A
+     * duplicate gets the cached reply, or is ignored while the original is still running.
+     * Rejections are cached too: the sender has then tried another replica, so executing a
+     * duplicate would create a second sibling.
      */
     public void executeOnce(
             NodeId from,
-            long id,
+            PeerRequest<?> request,
             Consumer<Consumer<PeerReply>> write,
             Consumer<PeerReply> onReply) {
+        long id = request.id();
         long now = environment.nanos();
         evictOldEntries(now);
         long existingEntry = recent.find(from, id);
         if (existingEntry == RecentReplies.NOT_FOUND) {
             long newEntry = recent.add(from, id, now);
-            write.accept(reply -> {
-                recent.storeReply(newEntry, reply);
-                onReply.accept(reply);
-            });
+            Consumer<PeerReply> respond =
+                    reply -> {
+                        recent.storeReply(newEntry, reply);
+                        onReply.accept(reply);
+                    };
+            if (mayBeStale.test(from, request)) {
+                respond.accept(
+                        new PeerReply.Refused(id, request.epoch(), PeerReply.Reason.EXPIRED));
+            } else {
+                write.accept(respond);
+            }
             return;
         }
         PeerReply cachedReply = recent.reply(existingEntry);

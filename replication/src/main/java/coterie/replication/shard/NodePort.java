@@ -20,8 +20,8 @@ public interface NodePort {
     boolean isReachable(NodeId member);
 
     /**
-     * The health by which requests avoid a member. If most members are unhealthy, there is nowhere
-     * better to go, and all count as healthy.
+     * The health by which requests avoid a member. If most disks hang or have failed, there is
+     * nowhere better to go, and all count as healthy.
      */
     Health routingHealthOf(NodeId member);
 

@@ -212,15 +212,6 @@ public abstract class Operation<T> {
         }
     }
 
-    /** Finds out whether the peer's shard for the key responds. A rejection is a response too. */
-    protected final void probe(NodeId peer, Key key, Consumer<Boolean> onResult) {
-        call(
-                peer,
-                id -> new PeerRequest.Probe(id, shard.epoch(), shard.rings().partitionOf(key)),
-                _ -> onResult.accept(true),
-                failure -> onResult.accept(failure.rejection() != null));
-    }
-
     /** Stops waiting for replies to all requests sent so far. */
     protected final void abandonRequests() {
         for (int i = 0; i < requestIds.size(); i++) {

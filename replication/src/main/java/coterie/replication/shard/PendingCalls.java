@@ -20,18 +20,18 @@ import java.util.function.LongFunction;
 public final class PendingCalls {
 
     private final Environment environment;
-    private final PeerLatencies latencies;
+    private final PeerMonitor peers;
     private final Map<Long, PendingCall<?>> callsById = new LinkedHashMap<>();
     private final int shardIndex;
     private long sequence;
 
     /**
-     * @param latencies is notified of requests and replies
+     * @param peers is notified of requests and replies
      * @param shardIndex is embedded in request ids
      */
-    PendingCalls(Environment environment, PeerLatencies latencies, int shardIndex) {
+    PendingCalls(Environment environment, PeerMonitor peers, int shardIndex) {
         this.environment = environment;
-        this.latencies = latencies;
+        this.peers = peers;
         this.shardIndex = shardIndex;
         // A random start keeps the ids distinct from those used before a restart, whose replies may
         // still be in flight.
@@ -101,7 +101,7 @@ public final class PendingCalls {
                         now,
                         request.responseTiming() == PeerRequest.ResponseTiming.IMMEDIATE));
         if (request.responseTiming() != PeerRequest.ResponseTiming.DELAYED) {
-            latencies.onRequestSent(to, now);
+            peers.onRequestSent(to, now);
         }
         environment.send(to, request);
         return id;
@@ -126,7 +126,7 @@ public final class PendingCalls {
      */
     public boolean onReply(NodeId from, PeerReply reply) {
         long now = environment.nanos();
-        latencies.onReply(from, now);
+        peers.onReply(from, now);
         Long key = tableKey(reply.id());
         PendingCall<?> call = callsById.get(key);
         if (call == null || !call.to().equals(from)) {
@@ -138,7 +138,7 @@ public final class PendingCalls {
         }
         callsById.remove(key);
         if (call.isRead() && call.replyType().isInstance(reply)) {
-            latencies.recordLatency(from, call.sentAtNanos(), now);
+            peers.recordReadLatency(from, call.sentAtNanos(), now);
         }
         call.dispatch(reply);
         return true;
@@ -146,7 +146,7 @@ public final class PendingCalls {
 
     /** Fails every request to the peer, oldest first. */
     void onDisconnected(NodeId peer) {
-        latencies.onDisconnected(peer);
+
         List<PendingCall<?>> failed = new ArrayList<>();
         callsById.values().removeIf(call -> call.to().equals(peer) && failed.add(call));
         failed.forEach(call -> call.handler().onFailed(peer, ReplicaState.UNREACHABLE));

@@ -11,9 +11,6 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.StorageEngine;
 import coterie.storage.version.Value;
-import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
@@ -36,7 +33,8 @@ public final class ShardContext {
     private final ShardDependencies dependencies;
     private final Rings rings;
     private final ReplicaPlacement placement;
-    private final PeerLatencies latencies = new PeerLatencies();
+    private final PeerMonitor peers;
+    private final PauseDetector pauses;
     private final PendingCalls pendingCalls;
     private final ActiveOperations activeOperations = new ActiveOperations();
     private final RecordMemoryUsage recordMemory;
@@ -44,7 +42,6 @@ public final class ShardContext {
     private final RequestLimiter requestLimiter;
     private final JumpDetectingClock clock;
     private final BackgroundBudget budget;
-    private final Set<NodeId> disconnected = new TreeSet<>();
 
     /**
      * @param shardIndex is embedded in the ids of the shard's requests
@@ -61,7 +58,9 @@ public final class ShardContext {
         this.dependencies = dependencies;
         this.rings = rings;
         this.placement = new ReplicaPlacement(node.self(), rings);
-        this.pendingCalls = new PendingCalls(dependencies.environment(), latencies, shardIndex);
+        this.peers = new PeerMonitor(node, this);
+        this.pauses = new PauseDetector(dependencies.environment(), dependencies.events());
+        this.pendingCalls = new PendingCalls(dependencies.environment(), peers, shardIndex);
         this.budget = budget;
         this.clock =
                 new JumpDetectingClock(
@@ -138,8 +137,12 @@ public final class ShardContext {
         return pendingCalls;
     }
 
-    public PeerLatencies latencies() {
-        return latencies;
+    public PeerMonitor peers() {
+        return peers;
+    }
+
+    public PauseDetector pauses() {
+        return pauses;
     }
 
     public ActiveOperations activeOperations() {
@@ -164,17 +167,17 @@ public final class ShardContext {
     }
 
     public void onConnected(NodeId peer) {
-        disconnected.remove(peer);
+        peers.onConnected(peer);
     }
 
     /** Fails all pending requests to the peer, after its last connection has closed. */
     public void onDisconnected(NodeId peer) {
-        disconnected.add(peer);
+        peers.onDisconnected(peer);
         pendingCalls.onDisconnected(peer);
     }
 
     public boolean canSendTo(NodeId peer) {
-        return !disconnected.contains(peer);
+        return peers.isConnected(peer);
     }
 
     /** Whether the node is connected, and the failure detector considers it alive. */
@@ -182,37 +185,13 @@ public final class ShardContext {
         return canSendTo(peer) && node.isReachable(peer);
     }
 
-    /** Whether the peer is reachable, its disk works, and its replies are not overdue. */
     public boolean isResponsive(NodeId peer) {
-        return isReachable(peer)
-                && !healthOf(peer).isDiskUnusable()
-                && !latencies.isUnresponsive(peer, environment().nanos());
+        return peers.availabilityOf(peer).isBetterThan(Availability.UNRESPONSIVE);
     }
 
     /** See {@link NodePort#routingHealthOf}. */
     public Health healthOf(NodeId member) {
         return node.routingHealthOf(member);
-    }
-
-    public boolean isHealthy(NodeId member) {
-        return healthOf(member) == Health.HEALTHY;
-    }
-
-    /** Whether the member is responsive and healthy, so that a request may rely on it alone. */
-    public boolean canCoordinate(NodeId member) {
-        return isHealthy(member) && isResponsive(member);
-    }
-
-    /**
-     * Returns the nodes in the order in which to contact them: this node, then the fastest peers.
-     * Unhealthy and unreachable nodes come last.
-     */
-    public List<NodeId> rankByLatency(List<NodeId> nodes) {
-        return latencies.rankByLatency(
-                nodes,
-                self(),
-                member -> node.isReachable(member) && isHealthy(member),
-                environment().nanos());
     }
 
     public boolean areHintsEnabled() {

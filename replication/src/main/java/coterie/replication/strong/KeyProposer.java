@@ -5,7 +5,7 @@ import coterie.replication.api.RequestTrace;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.PeerLatencies;
+import coterie.replication.shard.PeerMonitor;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.AcceptorReply;
 import coterie.replication.strong.register.AcceptorRequest;
@@ -46,7 +46,7 @@ final class KeyProposer implements Proposer.Port {
     private final Owner owner;
     private final Proposer proposer = new Proposer(this);
     private Map<NodeId, ReplicaState> replicaStates = Map.of();
-    private long phaseTimeoutNanos = PeerLatencies.UNRESPONSIVE_AFTER_NANOS;
+    private long phaseTimeoutNanos = PeerMonitor.UNRESPONSIVE_AFTER_NANOS;
     private long prepareNanos;
     private int retryCount;
     private int pendingProposals;
@@ -155,7 +155,7 @@ final class KeyProposer implements Proposer.Port {
                         replica,
                         key,
                         proposal,
-                        PeerLatencies.UNRESPONSIVE_AFTER_NANOS,
+                        PeerMonitor.UNRESPONSIVE_AFTER_NANOS,
                         owner.traceOf(key),
                         () -> proposer.proposeWithFreshState(proposal))
                 .start();

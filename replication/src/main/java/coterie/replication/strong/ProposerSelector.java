@@ -9,7 +9,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,12 +23,8 @@ final class ProposerSelector {
      */
     private static final long AVOID_NANOS = 3_000_000_000L;
 
-    /** A new process is slow for this long, and no quorum hides a slow proposer. */
-    private static final long COLD_NANOS = 3_000_000_000L;
-
     private final ShardContext shard;
     private final Map<NodeId, Long> avoidedUntilNanos = new TreeMap<>();
-    private final Map<NodeId, Long> coldUntilNanos = new TreeMap<>();
 
     ProposerSelector(ShardContext shard) {
         this.shard = shard;
@@ -42,26 +37,16 @@ final class ProposerSelector {
                         StrongPlacement.acceptorSet(shard, key).primariesByRing().getFirst());
         candidates.removeIf(node -> !node.equals(shard.self()) && !shard.isResponsive(node));
         avoidedUntilNanos.values().removeIf(this::hasPassed);
-        coldUntilNanos.values().removeIf(this::hasPassed);
-        moveToEnd(candidates, coldUntilNanos::containsKey);
-        moveToEnd(candidates, this::isAvoided);
+        if (candidates.stream().anyMatch(this::isAvoided)) {
+            List<NodeId> avoided = candidates.stream().filter(this::isAvoided).toList();
+            candidates.removeAll(avoided);
+            candidates.addAll(avoided);
+        }
         return candidates;
     }
 
     private boolean hasPassed(long nanos) {
         return shard.environment().nanos() - nanos >= 0;
-    }
-
-    private static void moveToEnd(Deque<NodeId> candidates, Predicate<NodeId> isMoved) {
-        if (candidates.stream().anyMatch(isMoved)) {
-            List<NodeId> moved = candidates.stream().filter(isMoved).toList();
-            candidates.removeAll(moved);
-            candidates.addAll(moved);
-        }
-    }
-
-    void onMemberStarted(NodeId member) {
-        coldUntilNanos.put(member, shard.environment().nanos() + COLD_NANOS);
     }
 
     /**
@@ -80,6 +65,6 @@ final class ProposerSelector {
     }
 
     private boolean isAvoided(NodeId node) {
-        return avoidedUntilNanos.containsKey(node) || !shard.isHealthy(node);
+        return avoidedUntilNanos.containsKey(node) || !shard.peers().isAvailable(node);
     }
 }

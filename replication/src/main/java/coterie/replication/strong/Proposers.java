@@ -5,7 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.shard.PeerLatencies;
+import coterie.replication.shard.PeerMonitor;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.AcceptorRequest;
 import coterie.replication.strong.register.Ballot;
@@ -99,7 +99,7 @@ final class Proposers implements KeyProposer.Owner {
                         replica,
                         key,
                         proposal,
-                        PeerLatencies.fallbackDelayNanos(timeoutNanos),
+                        PeerMonitor.fallbackDelayNanos(timeoutNanos),
                         trace,
                         onRoundNeeded)
                 .withAgeListener(onVersionAge)

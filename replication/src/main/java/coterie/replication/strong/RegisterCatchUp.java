@@ -80,7 +80,7 @@ final class RegisterCatchUp {
         this.onComplete = onComplete;
         AcceptorSet acceptorSet = StrongPlacement.acceptorSet(shard, partition);
         this.sourcesNeeded = acceptorSet.requiredCatchUpSources();
-        for (NodeId member : shard.rankByLatency(acceptorSet.primariesByRing().getFirst())) {
+        for (NodeId member : shard.peers().rank(acceptorSet.primariesByRing().getFirst())) {
             if (shard.rings().metadata().strong().disks().containsKey(member)) {
                 sources.add(member);
             } else {

@@ -60,10 +60,6 @@ final class StrongCoordinator {
         this.forwarded = new ForwardedRequests(shard);
     }
 
-    void onMemberStarted(NodeId member) {
-        selector.onMemberStarted(member);
-    }
-
     void execute(StrongRequest request, Consumer<StrongOutcome> listener) {
         if (request.isRead()) {
             int readAttempts = request.fencingToken() == null ? MAX_READ_ATTEMPTS : 1;
@@ -183,7 +179,7 @@ final class StrongCoordinator {
         } else {
             forwarded.executeOnce(
                     from,
-                    request.id(),
+                    request,
                     onFirstReply -> executeForwarded(from, request, onFirstReply),
                     onReply);
         }

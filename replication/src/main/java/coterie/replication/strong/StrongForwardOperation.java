@@ -4,9 +4,9 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
+import coterie.replication.shard.PeerMonitor;
 import coterie.replication.shard.PendingCalls;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.transaction.TransactionCleanup;
@@ -30,14 +30,6 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
 
     /** The pause before starting over once all candidates have been tried. */
     private static final long PAUSE_NANOS = 20_000_000L;
-
-    /** A probe's timeout, as a multiple of the node's usual latency. */
-    private static final int PROBE_TIMEOUT_FACTOR = 4;
-
-    private static final long MIN_PROBE_TIMEOUT_NANOS = 100_000_000L;
-
-    /** How often a node is probed while it executes an idempotent request. */
-    private static final long PROBE_INTERVAL_NANOS = 100_000_000L;
 
     /** The proposer's timeout is 5% shorter than this node's, so that its reply arrives in time. */
     private static final int RESPONSE_MARGIN_DIVISOR = 20;
@@ -78,15 +70,15 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
         if (next == null) {
             candidates.addAll(selector.candidates(request.key()));
             schedule(PAUSE_NANOS, this::tryNext);
-        } else if (shard().latencies().hasRepliedRecently(next, shard().environment().nanos())) {
+        } else if (shard().peers().hasJustReplied(next)) {
             forwardTo(next);
         } else if (isTransactionStep() && selector.isInOtherRegion(next)) {
             // Waiting for the probe would double the round trips. If the node is frozen, the
             // coordinator retries, and the unanswered probe then makes it choose another node.
-            probe(next, request.key(), _ -> {});
+            probe(next, _ -> {});
             forwardTo(next);
         } else {
-            probeThenRun(next, () -> forwardTo(next));
+            probeThenRun(next, attempt, () -> forwardTo(next));
         }
     }
 
@@ -97,6 +89,10 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
     }
 
     private void forwardTo(NodeId node) {
+        if (remainingNanos() == 0) {
+            onDeadline(); // after a pause, a reply can precede the timer
+            return;
+        }
         if (!trySend(node, this::newRequest, this)) {
             abandonCandidate(node, ReplicaState.UNREACHABLE);
             return;
@@ -112,30 +108,36 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
 
     private void probePeriodically(NodeId node) {
         schedule(
-                PROBE_INTERVAL_NANOS,
-                ifStillCurrentAttempt(() -> probeThenRun(node, () -> probePeriodically(node))));
+                PeerMonitor.PROBE_INTERVAL_NANOS,
+                ifStillCurrentAttempt(
+                        () -> probeThenRun(node, attempt, () -> probePeriodically(node))));
     }
 
-    /** Probes a node, because a request to a frozen one would wait until its deadline. */
-    private void probeThenRun(NodeId node, Runnable task) {
-        Runnable onUnreachable =
-                ifStillCurrentAttempt(() -> abandonCandidate(node, ReplicaState.UNREACHABLE));
-        // The timeout grows with each attempt.
-        // Otherwise probes of a distant node would always time out.
-        long adaptiveTimeoutNanos =
-                PROBE_TIMEOUT_FACTOR * shard().latencies().hedgeAfterNanos(node);
-        Environment.Timer timeout =
-                schedule(
-                        Math.max(MIN_PROBE_TIMEOUT_NANOS * (attempt + 1), adaptiveTimeoutNanos),
-                        onUnreachable);
-        Runnable onReachable = ifStillCurrentAttempt(task);
+    /**
+     * Probes a node, because a request to a frozen one would wait until its deadline.
+     *
+     * @param retries grows with each attempt, or a distant node would never respond in time
+     */
+    private void probeThenRun(NodeId node, int retries, Runnable task) {
+        int current = attempt;
         probe(
                 node,
-                request.key(),
-                isUp -> {
-                    timeout.cancel();
-                    (isUp ? onReachable : onUnreachable).run();
+                state -> {
+                    if (current != attempt || hasEnded()) {
+                        return;
+                    }
+                    if (state == ReplicaState.OK) {
+                        task.run();
+                    } else if (state == ReplicaState.TIMEOUT && retries > 0) {
+                        probeThenRun(node, retries - 1, task);
+                    } else {
+                        abandonCandidate(node, ReplicaState.UNREACHABLE);
+                    }
                 });
+    }
+
+    private void probe(NodeId node, Consumer<ReplicaState> listener) {
+        shard().peers().probe(node, shard().rings().partitionOf(request.key()), listener);
     }
 
     private Runnable ifStillCurrentAttempt(Runnable task) {

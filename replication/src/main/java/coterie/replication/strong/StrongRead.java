@@ -66,7 +66,7 @@ final class StrongRead implements AcceptorPoll.Listener {
     }
 
     void start() {
-        List<NodeId> nearestFirst = shard.rankByLatency(acceptors.members());
+        List<NodeId> nearestFirst = shard.peers().rank(acceptors.members());
         int majority = acceptors.majority();
         NodeId nearest = nearestFirst.getFirst();
         remainingReplicas = nearestFirst.subList(majority, nearestFirst.size());
@@ -76,7 +76,7 @@ final class StrongRead implements AcceptorPoll.Listener {
                         node.equals(nearest)
                                 ? AcceptorRequest.Read.READ
                                 : AcceptorRequest.Read.WITHOUT_VALUE);
-        poll.hedgeAfter(shard.latencies().hedgeAfterNanos(nearestFirst.get(majority - 1)));
+        poll.hedgeAfter(shard.peers().hedgeDelayNanos(nearestFirst.get(majority - 1)));
     }
 
     @Override
@@ -98,7 +98,7 @@ final class StrongRead implements AcceptorPoll.Listener {
             // A round needs only this majority, so a stalled replica is not worth a long wait.
             poll.finishAfter(
                     acceptors.members().stream()
-                            .mapToLong(shard.latencies()::stallThresholdNanos)
+                            .mapToLong(shard.peers()::bypassDelayNanos)
                             .max()
                             .orElseThrow());
         }

@@ -288,10 +288,6 @@ public final class StrongShard {
         expiry.startIfSupported();
     }
 
-    public void onMemberStarted(NodeId member) {
-        coordinator.onMemberStarted(member);
-    }
-
     /** Schedules a sweep, because the member may have missed votes. */
     public void onMemberReachable(NodeId member) {
         sweeps.onMemberReachable(member);

@@ -4,6 +4,7 @@ import coterie.consensus.LogState;
 import coterie.replication.api.Health;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.shard.ClusterClock;
+import coterie.replication.shard.PauseDetector;
 import coterie.replication.shard.RingSettings;
 import coterie.replication.testkit.ClockDrift;
 import coterie.replication.testkit.FakeEnvironment;
@@ -35,6 +36,7 @@ final class RingTestNode implements MetadataLogListener, RingPort {
 
     private final RingTestCluster cluster;
     private final ClusterClock clock;
+    private final PauseDetector pauses;
     private final RandomGenerator random;
     private @Nullable ClusterMetadata adoptedMetadata;
     private @Nullable Epoch fetchingEpoch;
@@ -49,6 +51,7 @@ final class RingTestNode implements MetadataLogListener, RingPort {
                 new FakeEnvironment(
                         cluster.time, random, (to, message) -> cluster.send(self, to, message));
         environment.setClock(random.nextLong(), new ClockDrift(random.nextInt(-10_000, 10_000)));
+        this.pauses = new PauseDetector(environment, _ -> {});
         this.clock = new ClusterClock(environment);
         this.metadataLog = new MetadataLog(self, storedState, this::save, environment, this);
         this.controller =
@@ -68,6 +71,7 @@ final class RingTestNode implements MetadataLogListener, RingPort {
     }
 
     void start() {
+        pauses.start();
         metadataLog.start();
         controller.start();
         Long diskId = cluster.diskIds.get(self);
@@ -120,6 +124,11 @@ final class RingTestNode implements MetadataLogListener, RingPort {
                         save(state, onDurable);
                     }
                 });
+    }
+
+    @Override
+    public long pauseCount() {
+        return pauses.pauseCount();
     }
 
     @Override

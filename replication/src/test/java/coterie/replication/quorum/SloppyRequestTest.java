@@ -13,7 +13,7 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.repair.hint.HintDelivery;
-import coterie.replication.shard.PeerLatencies;
+import coterie.replication.shard.PeerMonitor;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.Reason;
 import coterie.replication.transport.message.PeerRequest;
@@ -51,7 +51,7 @@ class SloppyRequestTest {
 
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
     private static final long FALLBACK_DELAY_MILLIS =
-            PeerLatencies.UNRESPONSIVE_AFTER_NANOS / VirtualTime.MILLI + 10;
+            PeerMonitor.UNRESPONSIVE_AFTER_NANOS / VirtualTime.MILLI + 10;
 
     private final ShardFixture fixture = new ShardFixture(6, 64);
     private final Shard shard = fixture.n1().shard();

@@ -6,8 +6,10 @@ import coterie.replication.testkit.ClockDrift;
 import coterie.replication.testkit.FakeEnvironment;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.Reason;
+import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.storage.testkit.VirtualTime;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -34,7 +36,8 @@ class ForwardedRequestsTest {
             new ForwardedRequests(
                     clock,
                     event -> events.merge(event, 1, Integer::sum),
-                    ForwardedRequests.MAX_ENTRIES);
+                    ForwardedRequests.MAX_ENTRIES,
+                    (_, _) -> false);
 
     @Test
     void duplicateReceivesTheCachedReply() {
@@ -87,7 +90,7 @@ class ForwardedRequestsTest {
     private void forward(long id, Consumer<Consumer<PeerReply>> write) {
         forwardedRequests.executeOnce(
                 PEER,
-                id,
+                new PeerRequest.Probe(id, new Epoch(3), new PartitionId(0)),
                 listener -> {
                     executedIds.add(id);
                     write.accept(listener);

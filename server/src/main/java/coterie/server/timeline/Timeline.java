@@ -137,7 +137,7 @@ public final class Timeline {
             states.set(subject, subject + " is unreachable");
         } else if (health == Health.HEALTHY) {
             states.setNormal(subject, subject + describe(health));
-        } else if (!isSelf || health.isDiskFault()) {
+        } else if (!isSelf || (health != Health.STARTING && health != Health.STOPPING)) {
             states.set(subject, subject + describe(health));
         }
     }
@@ -150,6 +150,8 @@ public final class Timeline {
             case DISK_SLOW -> " has a slow disk";
             case DISK_HUNG -> " has a hung disk";
             case DISK_FAILED -> " has a failed disk";
+            case DISK_FULL -> " has a full disk";
+            case CUT_OFF -> " is cut off from most of its region";
         };
     }
 

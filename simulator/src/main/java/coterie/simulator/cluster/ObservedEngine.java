@@ -362,6 +362,11 @@ final class ObservedEngine implements StorageEngine {
     }
 
     @Override
+    public boolean isFull() {
+        return engine.isFull();
+    }
+
+    @Override
     public void probeDisk(Consumer<DiskProbe> listener) {
         engine.probeDisk(listener);
     }

@@ -517,6 +517,11 @@ public final class Engine implements StorageEngine {
     }
 
     @Override
+    public boolean isFull() {
+        return diskSpace.isFull();
+    }
+
+    @Override
     public void probeDisk(Consumer<DiskProbe> listener) {
         runtime.probeDisk(listener);
     }

@@ -179,7 +179,7 @@ final class HintSession extends DeliveryOperation<Boolean> {
                 isStored -> {
                     if (isStored) {
                         shard().recordEvent(Event.HINT_DELIVERED);
-                        shard().latencies().markStale(target, shard().environment().nanos());
+                        shard().peers().markStale(target);
                         removeDeliveredHint(entry);
                     } else {
                         finish(false);

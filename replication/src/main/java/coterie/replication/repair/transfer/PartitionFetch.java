@@ -130,7 +130,7 @@ final class PartitionFetch {
      * those that hold all the required records.
      */
     private List<NodeId> sources() {
-        List<NodeId> order = new ArrayList<>(shard.rankByLatency(oldReplicas));
+        List<NodeId> order = new ArrayList<>(shard.peers().rank(oldReplicas));
         order.removeIf(node -> !shard.isResponsive(node));
         List<NodeId> completeSources = oldPlacement.nodes(incoming.position() + 1);
         order.sort(

@@ -109,7 +109,9 @@ public sealed interface NodeMessage extends Message
                             Health.STOPPING,
                             Health.DISK_SLOW,
                             Health.DISK_HUNG,
-                            Health.DISK_FAILED);
+                            Health.DISK_FAILED,
+                            Health.DISK_FULL,
+                            Health.CUT_OFF);
 
             @Override
             public int kind() {

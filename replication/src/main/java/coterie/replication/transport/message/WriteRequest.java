@@ -233,7 +233,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
      * @param quorum how many replicas store the write, and how many must acknowledge it
      * @param timeoutMillis the remainder of the client's timeout
      * @param refuseAfterMillis if not 0, the sender has another coordinator, so the receiver should
-     *     refuse if it is unhealthy or its storage has not applied the write by then
+     *     refuse if its storage has not applied the write by then
      */
     record ForwardWrite(
             long id,

@@ -1,0 +1,72 @@
+package coterie.replication.quorum;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import coterie.replication.quorum.DeletedKeyCheck.DisputedKey;
+import coterie.replication.api.Failure;
+import coterie.ring.Key;
+import java.util.List;
+import java.util.Map;
+import coterie.ring.NodeId;
+import org.jspecify.annotations.Nullable;
+import coterie.ring.PartitionId;
+import coterie.replication.api.Failure.ReplicaState;
+import coterie.ring.Target;
+import java.util.TreeMap;
+
+/** The streams with which a listing reads one preference list of a partition. */
+final class StreamGroup {
+
+    final PartitionId partition;
+    final ListingPlan plan;
+    final List<KeyStream> streams = new ArrayList<>();
+
+    /** The replicas that no stream is using, the best first. */
+    final Deque<NodeId> spares;
+
+    private Round round;
+
+    StreamGroup(PartitionId partition, ListingPlan plan, List<NodeId> rankedReplicas, Round round) {
+        this.partition = partition;
+        this.plan = plan;
+        this.spares = new ArrayDeque<>(rankedReplicas);
+        this.round = round;
+    }
+
+    void recordState(NodeId node, ReplicaState state) {
+        round = round.withState(Target.primary(node), state);
+    }
+
+    /** The replicas whose pages have arrived, and whether each is verified. */
+    Map<NodeId, Boolean> responses() {
+        Map<NodeId, Boolean> responses = new TreeMap<>();
+        for (KeyStream stream : streams) {
+            NodeId node = stream.replica();
+            if (node != null && !stream.isAwaitingPage()) {
+                responses.put(node, stream.isVerified());
+            }
+        }
+        return responses;
+    }
+
+    /** Returns null unless a replica that should have the streams' smallest key has omitted it. */
+    @Nullable DisputedKey disputeOver(String bucket, byte[] key) {
+        List<NodeId> nodes = new ArrayList<>(streams.size());
+        int omittingCount = 0;
+        for (KeyStream stream : streams) {
+            NodeId node = stream.replica();
+            if (node != null && stream.startsWith(key)) {
+                nodes.add(node);
+            } else if (node != null && plan.disputesByOmission(node)) {
+                nodes.add(omittingCount++, node);
+            }
+        }
+        return omittingCount == 0 ? null : new DisputedKey(Key.of(bucket, key), nodes, omittingCount);
+    }
+
+    Failure quorumNotMet() {
+        responses().forEach((node, isVerified) -> recordState(node, isVerified ? ReplicaState.OK : ReplicaState.UNVERIFIED));
+        return round.quorumNotMet(Failure.Outcome.NOTHING_DONE);
+    }
+}

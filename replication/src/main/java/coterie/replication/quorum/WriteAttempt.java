@@ -1,0 +1,250 @@
+package coterie.replication.quorum;
+
+import coterie.replication.api.BucketProperties;
+import coterie.storage.version.CausalContext;
+import coterie.storage.Change;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.storage.CoordinatedWrite;
+import coterie.replication.api.Failure;
+import coterie.storage.HybridClock;
+import coterie.replication.api.KeyWrite;
+import coterie.storage.map.MapUpdate;
+import coterie.storage.MapWrite;
+import coterie.storage.Merge;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import coterie.replication.shard.PeerMonitor;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
+import coterie.storage.ReplicatedRecord;
+import coterie.replication.shard.ShardContext;
+import coterie.storage.version.Sibling;
+import coterie.storage.version.Siblings;
+import coterie.ring.Target;
+import coterie.storage.version.Value;
+import coterie.replication.api.WriteOutcome;
+
+/**
+ * This node's attempt to coordinate a write. It turns the request into an update of the local
+ * storage, which a {@link WriteOperation} applies and replicates.
+ *
+ * <p>This replica may have missed writes. If the update depends on them, the key is read first.
+ */
+final class WriteAttempt {
+
+    private final Coordinator coordinator;
+    private final ShardContext shard;
+    private final PutRequest request;
+    private final QuorumSpec quorum;
+    private final Target self;
+    private final long patienceNanos;
+    private final Listener listener;
+    private final BucketProperties bucket;
+    private final long deadline;
+
+    /** The result of the preceding read, or null if there was none. */
+    private @Nullable Siblings readSiblings;
+
+    interface Listener {
+        /**
+         * @param outcome null if the write was withdrawn, because the storage was late
+         */
+        void onEnded(@Nullable WriteOutcome outcome);
+    }
+
+    /**
+     * @param self this node, as a primary or as the fallback for one
+     * @param patienceNanos how long the storage may take to apply the write, or 0 for no limit
+     */
+    WriteAttempt(Coordinator coordinator, PutRequest request, QuorumSpec quorum, Target self, long patienceNanos, Listener listener) {
+        this.coordinator = coordinator;
+        this.shard = coordinator.shard();
+        this.request = request;
+        this.quorum = quorum;
+        this.self = self;
+        this.patienceNanos = patienceNanos;
+        this.listener = listener;
+        this.bucket = shard.rings().bucketProperties(request.key().bucket());
+        this.deadline = shard.environment().nanos() + request.timeoutNanos();
+    }
+
+    void start() {
+        switch (request.action()) {
+            case KeyWrite.Store(Value value) -> put(value);
+            case KeyWrite.UpdateMap(MapUpdate update) -> updateMap(update);
+            case KeyWrite.Restore restore -> restore(restore);
+            case KeyWrite.StoreTouched(Siblings siblings) ->
+                    newOperation().start(new Merge.Touch(toRecord(siblings)), siblings);
+            case KeyWrite.Touch _ -> throw new IllegalArgumentException("a touch must read first");
+        }
+    }
+
+    /** A fallback's latest value may be in its hint for a different primary. */
+    private void put(Value value) {
+        WriteOperation operation = newOperation();
+        if (isLastWriteWins() && !self.isPrimary()) {
+            shard.engine().readWithHints(request.key(), hints -> operation.start(toWrite(value, hints.siblings()), Siblings.NONE));
+            return;
+        }
+        if (readSiblings != null) {
+            shard.engine().update(request.key(), new Merge(toRecord(readSiblings), false), _ -> {});
+        }
+        operation.start(toWrite(value, Siblings.NONE), Siblings.NONE);
+    }
+
+    /**
+     * @param hinted values to replace in addition to those in the record being written
+     */
+    private CoordinatedWrite toWrite(Value value, Siblings hinted) {
+        CausalContext context = request.context();
+        if (!hinted.context().isEmpty()) {
+            context = context == null ? hinted.context() : hinted.context().join(context);
+        }
+        long millis = shard.environment().wallMillis();
+        if (isLastWriteWins()) {
+            millis = coordinator.clock().minTimestamp(millis, request.latestWriteMillis());
+            Sibling latest = hinted.lastWritten();
+            if (latest != null) {
+                millis = Math.max(millis, HybridClock.after(latest.writtenAtMillis()));
+            }
+        }
+        return new CoordinatedWrite(
+                context,
+                value,
+                millis,
+                quorum.maxReplicaCount(),
+                shard.settings().siblingLimits(),
+                isLastWriteWins(),
+                coordinator.prunedEntries().forKey(request.key()),
+                shard.clusterClock().millis(),
+                request.overwrites());
+    }
+
+    /**
+     * A removal must know which entries exist. An update with a context or in a session must follow
+     * the client's earlier writes, and a new expiry must follow the earlier ones.
+     */
+    private void updateMap(MapUpdate update) {
+        boolean isUnread = readSiblings == null;
+        if (update.needsClusterTime() && lacksClusterTime()) {
+            listener.onEnded(Failure.NotReady.NO_CLUSTER_TIME);
+        } else if (isUnread && (update.hasRemovals() || request.context() != null || quorum.kind() == Quorum.Kind.SESSION)) {
+            read();
+        } else if (isUnread && update.expiresAtMillis().isPresent()) {
+            catchUp();
+        } else {
+            MapWrite write =
+                    new MapWrite(
+                            update, Objects.requireNonNullElse(readSiblings, Siblings.NONE),
+                            request.context(),
+                            shard.environment().wallMillis(),
+                            quorum.maxReplicaCount(),
+                            shard.clusterClock().millis(),
+                            shard.clusterClock().upperBoundMillis(),
+                            shard.rings().metadata().supports(ClusterVersion.V0_4) ? MapUpdate.MAX_ENTRIES : MapWrite.NO_BLOCKS);
+            newOperation().start(write, write.readSiblings());
+        }
+    }
+
+    /** Replaces the key's values. A map needs cluster time for its expiry and its request ids. */
+    private void restore(KeyWrite.Restore restore) {
+        boolean isMap = restore.values().stream().anyMatch(Value::isMapEntry);
+        if (isMap && lacksClusterTime()) {
+            listener.onEnded(Failure.NotReady.NO_CLUSTER_TIME);
+            return;
+        }
+        CoordinatedWrite.Restore write =
+                new CoordinatedWrite.Restore(
+                        restore.values(),
+                        restore.mapExpiresAtMillis(),
+                        Objects.requireNonNullElse(request.context(), CausalContext.EMPTY),
+                        coordinator.prunedEntries().forKey(request.key()),
+                        isMap ? shard.clusterClock().upperBoundMillis() : shard.environment().wallMillis(),
+                        quorum.maxReplicaCount(),
+                        shard.clusterClock().millis());
+        newOperation().start(write, Siblings.NONE);
+    }
+
+    /** The storage may have objected to a map or value whose deletion it has missed. */
+    private void onOutcome(WriteOutcome outcome) {
+        boolean mayBeOutdated =
+                readSiblings == null
+                        && self.isPrimary()
+                        && outcome instanceof WriteOutcome.Rejected(Change.WrongType _);
+        if (mayBeOutdated && request.action() instanceof KeyWrite.UpdateMap) {
+            catchUp();
+        } else if (mayBeOutdated && request.action() instanceof KeyWrite.Store && request.context() != null) {
+            read();
+        } else {
+            listener.onEnded(outcome);
+        }
+    }
+
+    /** Reads as a client would, and fails without R replies. */
+    private void read() {
+        coordinator.read(request.precedingRead(request.context(), quorum, remainingNanos()), readQuorum(null), this::onRead);
+    }
+
+    /** Reads a majority. A write that needs no majority itself continues with fewer replies. */
+    private void catchUp() {
+        boolean needsMajority = quorum.resolve(memberCount()).isStrictMajority();
+        long timeoutNanos = needsMajority ? remainingNanos() : PeerMonitor.fallbackDelayNanos(remainingNanos());
+        coordinator
+                .newRead(request.precedingRead(null, quorum, timeoutNanos), readQuorum(ReplicaCount.Symbolic.QUORUM), this::onRead)
+                .startBeforeWrite((siblings, failure) -> {
+                    if (needsMajority) {
+                        listener.onEnded(failure);
+                    } else {
+                        restartWith(siblings);
+                    }
+                });
+    }
+
+    private void onRead(ReadOutcome outcome) {
+        switch (outcome) {
+            case ReadOutcome.Read read -> restartWith(read.siblings());
+            case Failure failure -> listener.onEnded(failure);
+        }
+    }
+
+    private void restartWith(Siblings siblings) {
+        readSiblings = siblings;
+        if (coordinator.isPrimary(request.key(), quorum)) {
+            start();
+        } else {
+            listener.onEnded(new Failure.NotReady("the ring has changed"));
+        }
+    }
+
+    private WriteOperation newOperation() {
+        return new WriteOperation(coordinator, request.withTimeout(remainingNanos()), self, quorum, isLastWriteWins(), this::onOutcome)
+                .prepare(patienceNanos, () -> listener.onEnded(null));
+    }
+
+    private QuorumSpec readQuorum(@Nullable ReplicaCount r) {
+        return quorum.forPrecedingRead(r, bucket).coveringEarlierWrites(bucket, memberCount());
+    }
+
+    private int memberCount() {
+        return shard.placement().listSize(quorum.kind());
+    }
+
+    private ReplicatedRecord toRecord(Siblings siblings) {
+        return new ReplicatedRecord(siblings, quorum.maxReplicaCount());
+    }
+
+    private boolean isLastWriteWins() {
+        return bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS && !(request.action() instanceof KeyWrite.UpdateMap);
+    }
+
+    private boolean lacksClusterTime() {
+        return shard.clusterClock().trustedMillisOrRequestGrant() == Value.NO_TIME;
+    }
+
+    private long remainingNanos() {
+        return Math.max(0, deadline - shard.environment().nanos());
+    }
+}

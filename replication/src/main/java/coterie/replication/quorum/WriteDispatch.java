@@ -1,0 +1,333 @@
+package coterie.replication.quorum;
+
+import java.util.ArrayList;
+import coterie.replication.shard.Availability;
+import java.util.function.Consumer;
+import coterie.ring.Epoch;
+import coterie.replication.shard.Event;
+import coterie.replication.api.Failure;
+import java.util.List;
+import coterie.ring.NodeId;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import coterie.replication.shard.Operation;
+import coterie.replication.shard.PeerMonitor;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.shard.PendingCalls;
+import coterie.ring.PreferenceList;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.Failure.ReplicaState;
+import coterie.ring.Target;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.transport.message.WriteRequest;
+
+/**
+ * Chooses the coordinator of a write, on the node that has received it.
+ *
+ * <p>The candidates are the key's primaries, the most available first. This node may be one of them,
+ * or else the fallback that comes after all responsive ones. One candidate at a time makes a {@link
+ * WriteAttempt}, which ends as <em>done</em>, <em>not applied</em> or <em>unknown</em>. Only
+ * <em>not applied</em> continues with the next candidate, so a write never gets two dots.
+ *
+ * <p>A write that is sent to a frozen peer has an unknown outcome. To make that rare, a peer is
+ * probed first, unless it has just replied.
+ */
+final class WriteDispatch extends Operation<WriteOutcome>
+        implements PendingCalls.ReplyHandler<PeerReply.ForwardReply> {
+
+    private final Coordinator coordinator;
+    private final PeerMonitor peers;
+    private final PutRequest request;
+    private final QuorumSpec quorum;
+    private final Epoch epoch;
+    private final boolean isPrimary;
+    private final List<NodeId> candidates;
+    private final List<NodeId> probed = new ArrayList<>(0);
+    private final List<NodeId> late = new ArrayList<>(0);
+    private Round round;
+    private Stage stage = Stage.CHOOSING;
+    private boolean mayFallBack;
+    private boolean hasDeadline;
+    private long patienceNanos;
+    private @Nullable Failure lastFailure;
+
+    private enum Stage {
+        CHOOSING,
+        AWAITING_RING,
+        LOCAL_ATTEMPT,
+        REMOTE_ATTEMPT
+    }
+
+    WriteDispatch(Coordinator coordinator, PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
+        super(coordinator.shard(), request.timeoutNanos(), request.trace(), listener);
+        this.coordinator = coordinator;
+        this.peers = shard().peers();
+        this.request = request;
+        this.quorum = quorum;
+        this.epoch = shard().epoch();
+        this.isPrimary = coordinator.isPrimary(request.key(), quorum);
+        PreferenceList list = shard().placement().readList(request.key(), quorum);
+        this.round = Round.of(List.of(list), quorum);
+        this.candidates = peers.rank(list.primaries());
+        if (isPrimary && !candidates.contains(shard().self())) {
+            candidates.addFirst(shard().self());
+        }
+        this.mayFallBack = !isPrimary && WritePlan.mayCoordinateAsFallback(shard(), request, quorum);
+        this.patienceNanos = Math.min(peers.storageBypassDelayNanos(), maxPatienceNanos());
+    }
+
+    /** Takes the next step, unless an attempt is running. */
+    void advance() {
+        if (!mayChoose()) {
+            return;
+        }
+        NodeId next = nextCandidate();
+        if (mayFallBack && !isAnyResponsive(candidates)) {
+            mayFallBack = false;
+            shard().recordEvent(Event.WRITE_COORDINATED_BY_FALLBACK);
+            attemptLocally(new Target(shard().self(), round.primaries().getFirst()), 0);
+        } else if (candidates.isEmpty()) {
+            finish(notApplied());
+        } else if (next != null && !next.equals(shard().self())) {
+            contact(next);
+        } else if (next != null && !isAnyResponsive(probed)) {
+            candidates.remove(next);
+            attemptLocally(Target.primary(next), nextPatienceNanos());
+        }
+    }
+
+    private boolean mayChoose() {
+        if (hasEnded() || stage != Stage.CHOOSING) {
+            return false;
+        }
+        if (remainingNanos() == 0) {
+            onDeadline();
+        } else if (!epoch.equals(shard().epoch())) {
+            restart();
+        }
+        return !hasEnded();
+    }
+
+    /** The first of the most available candidates that are not being probed. */
+    private @Nullable NodeId nextCandidate() {
+        NodeId best = null;
+        for (NodeId node : candidates) {
+            if (!probed.contains(node) && (best == null || availabilityOf(node).isBetterThan(availabilityOf(best)))) {
+                best = node;
+            }
+        }
+        return best;
+    }
+
+    private Availability availabilityOf(NodeId node) {
+        Availability availability = peers.availabilityOf(node);
+        return availability == Availability.AVAILABLE && late.contains(node) ? Availability.DEGRADED : availability;
+    }
+
+    private boolean isAnyResponsive(List<NodeId> nodes) {
+        return !nodes.isEmpty() && nodes.stream().anyMatch(shard()::isResponsive);
+    }
+
+    /**
+     * How long the next attempt waits for its storage, or 0 for no limit. The time doubles after
+     * each late attempt, so that a write also completes if all disks are slow.
+     */
+    private long nextPatienceNanos() {
+        for (NodeId other : candidates) {
+            if (shard().canSendTo(other) && patienceNanos <= maxPatienceNanos()) {
+                return patienceNanos;
+            }
+        }
+        return 0;
+    }
+
+    private long maxPatienceNanos() {
+        return PeerMonitor.fallbackDelayNanos(request.timeoutNanos());
+    }
+
+    private void attemptLocally(Target self, long storageWaitNanos) {
+        stage = Stage.LOCAL_ATTEMPT;
+        new WriteAttempt(
+                        coordinator,
+                        request.withTimeout(remainingNanos()),
+                        quorum,
+                        self,
+                        storageWaitNanos,
+                        outcome -> onOutcome(self.node(), outcome))
+                .start();
+    }
+
+    private void contact(NodeId peer) {
+        // Most writes end with a local attempt, which has its own timer.
+        if (!hasDeadline) {
+            hasDeadline = true;
+            armDeadline();
+        }
+        if (peers.hasJustReplied(peer) || !shard().canSendTo(peer)) {
+            forwardTo(peer);
+            return;
+        }
+        if (!round.wasContacted(peer)) {
+            shard().recordEvent(Event.FORWARD_PROBED);
+        }
+        round = round.withState(Target.primary(peer), ReplicaState.PENDING);
+        probed.add(peer);
+        peers.probe(peer, shard().rings().partitionOf(request.key()), state -> onProbed(peer, state));
+        schedule(peers.bypassDelayNanos(peer), this::advance);
+    }
+
+    private void onProbed(NodeId peer, ReplicaState state) {
+        probed.remove(peer);
+        if (state == ReplicaState.TIMEOUT) {
+            moveToEnd(peer);
+            advance();
+        } else if (mayChoose()) {
+            forwardTo(peer);
+        }
+    }
+
+    private void forwardTo(NodeId peer) {
+        candidates.remove(peer);
+        if (trySend(peer, this::forwardRequest, this)) {
+            stage = Stage.REMOTE_ATTEMPT;
+            shard().recordEvent(Event.WRITE_FORWARDED);
+            tracer().recordRequest(Target.primary(peer), "coordinate");
+            round = round.withState(Target.primary(peer), ReplicaState.PENDING);
+        } else {
+            round = round.withState(Target.primary(peer), ReplicaState.UNREACHABLE);
+            advance();
+        }
+    }
+
+    private WriteRequest.ForwardWrite forwardRequest(long id) {
+        Long latestMillis = request.latestWriteMillis();
+        if (isPrimary) {
+            // Keeps the write times of this shard's clients in order.
+            latestMillis = coordinator.clock().minTimestamp(shard().environment().wallMillis(), latestMillis);
+        }
+        return new WriteRequest.ForwardWrite(
+                id,
+                shard().epoch(),
+                request.key(),
+                request.context(),
+                latestMillis,
+                request.action(),
+                quorum,
+                remainingMillis(),
+                request.trace() != null,
+                request.overwrites(),
+                (int) (nextPatienceNanos() / 1_000_000));
+    }
+
+    @Override
+    public void onReply(NodeId from, PeerReply.ForwardReply reply) {
+        if (isPrimary && reply.outcome() instanceof WriteOutcome.Written(_, _, Long millis, _, _) && millis != null) {
+            coordinator.clock().recordIssued(millis);
+        }
+        tracer().recordReply(from, Objects.requireNonNullElse(reasonIfNotApplied(reply.outcome()), ReplicaState.OK));
+        onOutcome(from, reply.outcome());
+    }
+
+    /**
+     * @param outcome null if the attempt was withdrawn
+     */
+    private void onOutcome(NodeId node, @Nullable WriteOutcome outcome) {
+        ReplicaState reason = reasonIfNotApplied(outcome);
+        if (reason == null) {
+            finish(outcome);
+            return;
+        }
+        if (outcome instanceof Failure failure && reason != ReplicaState.FULL) {
+            lastFailure = failure;
+        }
+        onNotApplied(node, reason);
+    }
+
+    /** Returns null if the attempt is done, or its outcome is unknown. */
+    private static @Nullable ReplicaState reasonIfNotApplied(@Nullable WriteOutcome outcome) {
+        return switch (outcome) {
+            case null -> ReplicaState.TIMEOUT;
+            case Failure.StorageFull _ -> ReplicaState.FULL;
+            case Failure.Overloaded _ -> ReplicaState.OVERLOADED;
+            case Failure.NotReady _ -> ReplicaState.NOT_READY;
+            case Failure.NoLease _ -> ReplicaState.NO_LEASE;
+            case Failure.QuorumNotMet failure when failure.outcome() == Failure.Outcome.NOTHING_DONE -> ReplicaState.FAILED;
+            default -> null;
+        };
+    }
+
+    @Override
+    public void onRejected(NodeId from, PeerReply.Refused rejection) {
+        ReplicaState reason = rejection.reason().toReplicaState();
+        if (rejection.reason() == PeerReply.Reason.STORAGE_FAILED) {
+            onFailed(from, reason);
+            return;
+        }
+        tracer().recordReply(from, reason);
+        if (rejection.reason() != PeerReply.Reason.OTHER_EPOCH) {
+            onNotApplied(from, reason);
+            return;
+        }
+        shard().recordEvent(Event.FORWARD_TRIED_NEXT);
+        stage = Stage.AWAITING_RING;
+        if (!shard().fetchRingIfNewer(from, rejection)) {
+            restart();
+        }
+    }
+
+    /** Only a late candidate gets another turn, so overload multiplies a write by N at most. */
+    private void onNotApplied(NodeId node, ReplicaState reason) {
+        if (stage == Stage.REMOTE_ATTEMPT) {
+            shard().recordEvent(Event.FORWARD_TRIED_NEXT);
+        }
+        stage = Stage.CHOOSING;
+        round = round.withState(Target.primary(node), reason);
+        if (reason == ReplicaState.TIMEOUT) {
+            patienceNanos = Math.min(2 * patienceNanos, request.timeoutNanos());
+            moveToEnd(node);
+        }
+        // Reads keep using such a primary, and would not find the write on fallbacks.
+        mayFallBack &= reason != ReplicaState.FULL && reason != ReplicaState.OVERLOADED;
+        advance();
+    }
+
+    private void moveToEnd(NodeId node) {
+        candidates.remove(node);
+        candidates.add(node);
+        if (!late.contains(node)) {
+            late.add(node);
+        }
+    }
+
+    @Override
+    public void onFailed(NodeId to, ReplicaState state) {
+        tracer().recordReply(to, state);
+        finish(round.withState(Target.primary(to), state).quorumNotMet(Failure.Outcome.UNKNOWN));
+    }
+
+    @Override
+    protected void onRingChanged() {
+        if (stage == Stage.CHOOSING || stage == Stage.AWAITING_RING) {
+            restart();
+        }
+    }
+
+    private void restart() {
+        endWithoutResult();
+        new WriteDispatch(coordinator, request.withTimeout(remainingNanos()), quorum, listener()).advance();
+    }
+
+    @Override
+    protected void onDeadline() {
+        if (stage != Stage.LOCAL_ATTEMPT) {
+            shard().recordEvent(Event.REQUEST_TIMED_OUT);
+            round = round.markPendingTimedOut();
+            finish(stage == Stage.REMOTE_ATTEMPT ? round.quorumNotMet(Failure.Outcome.UNKNOWN) : notApplied());
+        }
+    }
+
+    private Failure notApplied() {
+        return lastFailure == null ? round.notApplied() : lastFailure;
+    }
+}
