@@ -43,6 +43,7 @@ public final class BucketRoutes {
     public static final int MAX_BODY_BYTES = 4_096;
 
     private static final String PREVIOUS_N_HEADER = "Coterie-Earlier-N";
+    private static final String PARTIAL = "partial";
     private static final String PATH = "/v1/buckets/";
     private static final List<String> FIELDS =
             Stream.of(Name.values()).map(Json::enumLabel).toList();
@@ -121,7 +122,9 @@ public final class BucketRoutes {
                 exchange,
                 MAX_BODY_BYTES,
                 body -> {
-                    JsonNode fields = Json.parseObject(body);
+                    ObjectNode fields = Json.parseObject(body).deepCopy();
+                    // A client may send a response back.
+                    fields.remove(PARTIAL);
                     BucketProperties values =
                             parseProperties(
                                     isPatch ? patchValues(bucket, fields) : fields,
@@ -146,7 +149,7 @@ public final class BucketRoutes {
             HttpExchange exchange, String bucket, BucketProperties properties, boolean isPartial) {
         Map<String, Object> document = document(properties);
         if (isPartial) {
-            document.put("partial", true);
+            document.put(PARTIAL, true);
         }
         addEarlierN(exchange, cluster.metadata().bucket(bucket));
         exchange.sendJson(200, document);

@@ -154,4 +154,14 @@ class BucketRoutesTest {
         assertThat(patch("{'w':6}").text()).contains("400", "w 6 is not in 1 to 5");
         assertThat(patch("{'tll':null}").text()).contains("400", "'tll'");
     }
+
+    @Test
+    void aPartialResponseCanBeSentBack() {
+        api.store.commit(new Command.Upgrade(ClusterVersion.V0_5, Epoch.FIRST));
+        String response = patch("{'ttl':'1500ms','changes':'90d','overwrite':true}").text();
+        String partial = response.replace("}", ",\"partial\":true}");
+
+        assertThat(api.put("/v1/buckets/b", partial).text()).isEqualTo(response);
+        assertThat(patch(partial).text()).isEqualTo(response);
+    }
 }
