@@ -104,7 +104,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
         this.metadata = ClusterMetadata.initial(Ring.initial(ringMembers, 8));
     }
 
-    private QuorumReceipt receipt(int required) {
+    public QuorumReceipt receipt(int required) {
         return new QuorumReceipt(
                 List.of(Target.primary(N1), secondReplica()), required, N1, Epoch.FIRST);
     }

@@ -206,6 +206,7 @@ public final class KeyRoutes {
                                                 key,
                                                 json,
                                                 requestId,
+                                                options.context(),
                                                 contentReader.maxValueBytes(),
                                                 expiry,
                                                 isForced),
