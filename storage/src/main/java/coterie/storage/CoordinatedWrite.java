@@ -11,7 +11,6 @@ import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -255,7 +254,7 @@ public record CoordinatedWrite(
                                         dot,
                                         superseded.withAllUpTo(dot),
                                         clusterMillis,
-                                        OptionalLong.of(mapExpiresAtMillis)));
+                                        mapExpiresAtMillis));
             }
             Siblings restored = Siblings.of(superseded.withAllUpTo(dot), added);
             int maxReplicaCount =

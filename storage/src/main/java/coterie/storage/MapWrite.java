@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * supersedes the entries with the same identity. The context returned to the client excludes those
  * new dots.
  *
- * @param readSiblings the result of the read that precedes an update with removals, or {@link
+ * @param readSiblings the result of the read that precedes some updates, or {@link
  *     Siblings#NONE}. The siblings are merged in, because merging only their context would remove
  *     every entry that this replica lacks
  * @param context the client's context, to which removals are limited, or null
@@ -152,6 +152,7 @@ public record MapWrite(
         private final Siblings existing;
         private final MapExpiry expiry;
         private final @Nullable Actor activeActor;
+        private final boolean keepsExpiry;
         private final boolean usesBlocks;
         private final Map<MapEntry.Identity, Draft> drafts;
         private final Map<String, IdIncrement> idIncrements = new HashMap<>();
@@ -163,6 +164,11 @@ public record MapWrite(
             this.base = base;
             this.existing = existing;
             this.expiry = expiry;
+            // An empty map has no expiry to keep.
+            this.keepsExpiry =
+                    update.expiresAtMillis().isEmpty()
+                            && !expiry.liveMarkers().isEmpty()
+                            && !expiry.leavesNothingOf(existing.values());
             boolean involvesExpiry =
                     update.expiresAtMillis().isPresent()
                             || MapExpiry.hasMarkers(base.siblings().values());
@@ -255,14 +261,15 @@ public record MapWrite(
                 dot = added.isEmpty() ? dot : new Dot(dot.actor(), dotSource.nextCounter());
                 added.add(toSibling(draft, dot));
             }
-            if (supersedeMarkers()) {
+            supersedeMarkers();
+            if (update.expiresAtMillis().isPresent()) {
                 dot = added.isEmpty() ? dot : new Dot(dot.actor(), dotSource.nextCounter());
                 added.add(
                         expiry.nextMarker(
                                 dot,
                                 existing.context().withAllUpTo(dot),
                                 nowMillis(),
-                                update.expiresAtMillis()));
+                                update.expiresAtMillis().getAsLong()));
             }
             if (added.isEmpty()) {
                 // Without a dot, replicas would have equal contexts but different entries.
@@ -295,23 +302,20 @@ public record MapWrite(
         }
 
         /**
-         * Returns whether the update writes a marker. It repeats an unchanged expiry, so that its
-         * entries still expire if they survive a concurrent delete. An empty map has no expiry to
-         * repeat.
+         * An update that keeps the expiry leaves the markers alone. A copy would survive a
+         * concurrent delete, and make the key's next map expire.
          */
-        private boolean supersedeMarkers() {
+        private void supersedeMarkers() {
             List<Sibling> markers = expiry.liveMarkers();
-            boolean setsExpiry = update.expiresAtMillis().isPresent();
-            if (markers.isEmpty()) {
-                return setsExpiry;
+            if (!keepsExpiry && !markers.isEmpty()) {
+                superseded.addAll(markers);
+                superseded.sort(Comparator.comparing(Sibling::dot));
             }
-            boolean repeatsExpiry = !setsExpiry && !expiry.leavesNothingOf(existing.values());
-            if (repeatsExpiry && clusterMillis == Value.NO_TIME) {
-                return false;
-            }
-            superseded.addAll(markers);
-            superseded.sort(Comparator.comparing(Sibling::dot));
-            return setsExpiry || repeatsExpiry;
+        }
+
+        /** An entry that no marker covers expires by its write time, even if the clock is fast. */
+        private long writeTime(long millis) {
+            return keepsExpiry ? Math.min(millis, expiry.endMillis() - 1) : millis;
         }
 
         /**
@@ -326,7 +330,7 @@ public record MapWrite(
             IdIncrement increment =
                     usesBlocks && entry.hasRequestId() ? idIncrements.get(entry.field()) : null;
             if (increment == null) {
-                return new Sibling(dot, draft.timestampMillis(), entry.toContent());
+                return new Sibling(dot, writeTime(draft.timestampMillis()), entry.toContent());
             }
             IdBlock block =
                     increment.openBlock == null
@@ -334,7 +338,7 @@ public record MapWrite(
                             : increment.openBlock;
             return new Sibling(
                     dot,
-                    Math.max(draft.timestampMillis(), increment.openBlockMillis),
+                    writeTime(Math.max(draft.timestampMillis(), increment.openBlockMillis)),
                     block.plus(increment.id, entry.total().longValueExact()).toContent());
         }
     }

@@ -76,6 +76,11 @@ class MapExpiryModelTest {
     }
 
     @Test
+    void aStaleReplicaThatReadsFirstFollowsEveryChangeOfTheExpiry() {
+        check(Fault.NONE, Model::runWithStaleCoordinators);
+    }
+
+    @Test
     void replicasConvergeAfterAnyUpdatesWithSkewedClocks() {
         check(
                 Fault.NONE,
@@ -100,6 +105,7 @@ class MapExpiryModelTest {
         private long now = MapReplica.NOW_MILLIS;
         private long healedAt = now;
         private long maxSkewMillis;
+        private boolean readsFirst;
         private int names;
 
         private final Set<String> flags = new TreeSet<>();
@@ -140,6 +146,27 @@ class MapExpiryModelTest {
             }
         }
 
+        /** Only the first replica receives every update, and the others read it. */
+        void runWithStaleCoordinators() {
+            readsFirst = true;
+            for (int step = 0; step < STEPS; step++) {
+                changeAnything();
+                replicas[0].merge(replicas[1].siblings());
+                replicas[0].merge(replicas[2].siblings());
+                compare();
+            }
+        }
+
+        private Change coordinate(MapUpdate update) {
+            MapReplica replica = anyReplica();
+            return replica.update(update, (readsFirst ? replicas[0] : replica).siblings(), null);
+        }
+
+        private Change delete() {
+            CausalContext context = readsFirst ? replicas[0].siblings().context() : null;
+            return anyReplica().write(Tombstone.TOMBSTONE, context);
+        }
+
         void changeAnything() {
             switch (random.nextInt(14)) {
                 case 0 -> update(increment());
@@ -153,17 +180,9 @@ class MapExpiryModelTest {
                                                                 -TTL_MILLIS / 4, TTL_MILLIS)));
                 case 5 -> {
                     flags.add("n");
-                    sent.add(
-                            (Change.Store)
-                                    (random.nextBoolean()
-                                            ? anyReplica().write(Tombstone.TOMBSTONE, null)
-                                            : anyReplica()
-                                                    .update(
-                                                            new MapUpdate(
-                                                                    List.of(),
-                                                                    List.of(),
-                                                                    List.copyOf(flags),
-                                                                    1 << 20))));
+                    MapUpdate clear =
+                            new MapUpdate(List.of(), List.of(), List.copyOf(flags), 1 << 20);
+                    sent.add((Change.Store) (random.nextBoolean() ? delete() : coordinate(clear)));
                     reset();
                 }
                 default -> runBackground();
@@ -193,7 +212,7 @@ class MapExpiryModelTest {
         }
 
         private void update(MapUpdate update) {
-            sent.add((Change.Store) anyReplica().update(update));
+            sent.add((Change.Store) coordinate(update));
             for (MapEntry entry : update.added()) {
                 count += entry.total().longValueExact();
                 if (entry.kind() == MapEntry.Kind.FLAG) {

@@ -14,6 +14,8 @@ import coterie.storage.version.Value;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The races, clock errors and limits for which {@link MapExpiryModelTest} predicts no result. */
 class MapExpiryTest {
@@ -54,15 +56,42 @@ class MapExpiryTest {
         assertThat(a.siblings().isAbsent()).isTrue();
     }
 
-    @Test
-    void anUpdateThatSurvivesADeleteStillExpires() {
-        a.update(enabling("a").expiringAt(SOON));
+    @ParameterizedTest
+    @ValueSource(longs = {0, NOW_MILLIS, LATER})
+    void anUpdateThatMissedADeleteDoesNotPassTheExpiryOnToTheNextMap(long wallMillis) {
+        a.update(enabling("old").expiringAt(SOON));
         mergeAll(a, b);
         a.write(Tombstone.TOMBSTONE, null);
+        a.update(enabling("a"));
+        b.wallMillis = wallMillis;
         b.update(enabling("b"));
 
-        assertThat(flagsAt(SOON - 1)).containsExactly("b");
-        assertThat(flagsAt(SOON)).isEmpty();
+        assertThat(flagsAt(LATER)).containsExactly("a", "b");
+    }
+
+    @Test
+    void anUpdateThatMissedAShorteningDoesNotReviveTheMap() {
+        a.update(enabling("old").expiringAt(LATER));
+        mergeAll(a, b);
+        a.update(enabling("a").expiringAt(SOON));
+        b.wallMillis = SOON;
+        b.clusterMillis = SOON;
+        b.update(enabling("b"));
+
+        assertThat(flagsAt(SOON)).containsExactly("b");
+        assertThat(flagsAt(LATER)).containsExactly("b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 256})
+    void entriesFromAFastClockExpireWithTheMap(int maxSingleIds) {
+        a.update(enabling("a").expiringAt(SOON));
+        MapUpdate update = adding(MapEntry.register("r", "1"), MapEntry.counter("n", "id", 1));
+        a.apply(
+                new MapWrite(
+                        update, Siblings.NONE, null, LATER, 3, NOW_MILLIS, LATER, maxSingleIds));
+
+        assertThat(a.siblings().visibleAt(SOON, false).values()).isEmpty();
     }
 
     @Test

@@ -8,12 +8,12 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The sibling that each update of an expiring map writes beside its entries. See {@link MapExpiry}.
+ * The sibling that an update writes to set or remove a map's expiry. See {@link MapExpiry}.
  *
  * @param sibling the stored form, whose write time is the cluster time of the update
  * @param sinceMillis when the map's generation began
  * @param expiresAtMillis the expiry, or {@link Value#NEVER} if it was removed
- * @param origin the marker that set this expiry: this one, unless its update only repeated it
+ * @param origin the marker that set this expiry: this one, unless 0.5.0 only repeated it
  * @param scope what the coordinator had seen, including the update
  */
 record ExpiryMarker(
@@ -89,7 +89,7 @@ record ExpiryMarker(
         return Math.max(expiresAtMillis, sibling.writtenAtMillis() + 1);
     }
 
-    /** An update that only repeats an expiry must not undo a concurrent change of that expiry. */
+    /** A marker in which 0.5.0 only repeated an expiry must not undo a concurrent change. */
     ExpiryMarker shortenedBy(ExpiryMarker other) {
         return other.expiresAtMillis < expiresAtMillis
                         && sibling.writtenAtMillis() < other.endMillis()

@@ -3,7 +3,6 @@ package coterie.storage.version;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.function.Predicate;
 
 /**
@@ -143,6 +142,11 @@ public final class MapExpiry {
         return live.isEmpty() ? Value.NEVER : live.getFirst().expiresAtMillis();
     }
 
+    /** Entries that are written before this time expire with the current generation. */
+    public long endMillis() {
+        return live.isEmpty() ? Value.NEVER : live.getFirst().endMillis();
+    }
+
     /** The markers of the current generation. */
     public List<Sibling> liveMarkers() {
         return live.isEmpty() ? List.of() : live.stream().map(ExpiryMarker::sibling).toList();
@@ -165,19 +169,13 @@ public final class MapExpiry {
      * The marker that replaces the {@link #liveMarkers}.
      *
      * @param context the map's context after the update
-     * @param newExpiry empty to repeat the current expiry, which must exist
      */
-    public Sibling nextMarker(
-            Dot dot, CausalContext context, long nowMillis, OptionalLong newExpiry) {
+    public Sibling nextMarker(Dot dot, CausalContext context, long nowMillis, long expiryMillis) {
         long sinceMillis = sinceMillis(nowMillis);
         return new Sibling(
                 dot,
                 Math.max(nowMillis, sinceMillis),
-                ExpiryMarker.encode(
-                        sinceMillis,
-                        newExpiry.orElse(expiresAtMillis()),
-                        newExpiry.isPresent() ? dot : live.getFirst().origin(),
-                        context));
+                ExpiryMarker.encode(sinceMillis, expiryMillis, dot, context));
     }
 
     /** When the next marker can be sealed, or {@link Value#NEVER}. */
