@@ -447,7 +447,7 @@ class MapClusterTest {
         incrementExpiring(0, 3_600_000);
         cluster.advanceMillis(30_000);
         assertThat(cluster.storedSiblings(2).isAbsent()).isTrue();
-        incrementExpiring(2, 5_000);
+        increment(2, "");
         cluster.interceptor.dropFilter = (_, _) -> false;
 
         runRepairFor(300);

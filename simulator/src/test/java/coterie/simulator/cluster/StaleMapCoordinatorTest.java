@@ -1,0 +1,149 @@
+package coterie.simulator.cluster;
+
+import static coterie.simulator.cluster.FourNodeCluster.KEY;
+import static coterie.simulator.cluster.FourNodeCluster.TIMEOUT_NANOS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.api.KeyWrite;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.RepairRequest;
+import coterie.replication.transport.message.WriteRequest;
+import coterie.storage.map.MapEntry;
+import coterie.storage.map.MapUpdate;
+import coterie.storage.map.MapView;
+import coterie.storage.version.MapExpiry;
+import coterie.storage.version.Siblings;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The expiry of a map that is updated through a replica that has missed acknowledged writes. */
+class StaleMapCoordinatorTest {
+
+    private static final int STALE = 2;
+
+    private final FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE);
+    private final long soon = cluster.node(0).clusterMillis() + 60_000;
+    private final long later = soon + 60_000;
+
+    private static MapUpdate enabling(String... flags) {
+        return new MapUpdate(
+                Stream.of(flags).map(MapEntry::flag).toList(), List.of(), List.of(), 1 << 20);
+    }
+
+    private void update(int node, MapUpdate update, int w) {
+        PutRequest put =
+                new PutRequest(
+                        KEY,
+                        new KeyWrite.UpdateMap(update),
+                        null,
+                        null,
+                        3,
+                        new ReplicaCount.Exactly(w),
+                        Quorum.Kind.STRICT,
+                        TIMEOUT_NANOS,
+                        null);
+        Object outcome =
+                cluster.sendAndAwait(
+                        listener -> cluster.node(node).ordinaryKeys().put(put, listener::accept));
+        assertThat(outcome).isInstanceOf(WriteOutcome.Written.class);
+    }
+
+    private void beginMissingWrites() {
+        cluster.interceptor.dropFilter =
+                (to, message) ->
+                        message instanceof RepairRequest<?>
+                                || (to.equals(cluster.machines.get(STALE).id())
+                                        && message instanceof WriteRequest<?>);
+    }
+
+    private void assertMap(long expiresAtMillis, String... flags) {
+        Siblings visible =
+                cluster.storedSiblings(0)
+                        .merge(cluster.storedSiblings(STALE))
+                        .visibleAt(cluster.node(0).clusterMillis(), false);
+        assertThat(MapExpiry.of(visible.values()).expiresAtMillis()).isEqualTo(expiresAtMillis);
+        assertThat(MapView.of(visible).flags()).containsExactlyInAnyOrder(flags);
+    }
+
+    @Test
+    void aMapDoesNotInheritTheExpiryOfADeletedOne() {
+        update(STALE, enabling("old").expiringAt(soon), 3);
+        beginMissingWrites();
+        cluster.put(0, Tombstone.TOMBSTONE, null, 2);
+        update(0, enabling("a"), 2);
+
+        update(STALE, enabling("b"), 2);
+
+        assertMap(Value.NEVER, "a", "b");
+    }
+
+    @Test
+    void aTimeToLiveReplacesALongerOneThatTheCoordinatorMissed() {
+        beginMissingWrites();
+        update(0, enabling("a").expiringAt(later), 2);
+
+        update(STALE, enabling("b").expiringAt(soon), 2);
+
+        assertMap(soon, "a", "b");
+    }
+
+    @Test
+    void aTimeToLiveFollowsAMissedRemovalOfALargeMapsExpiry() {
+        String[] flags = IntStream.range(0, 100).mapToObj(i -> "f" + i).toArray(String[]::new);
+        update(0, enabling(flags).expiringAt(later), 3);
+        beginMissingWrites();
+        update(0, enabling("f0").expiringAt(Value.NEVER), 2);
+
+        update(STALE, enabling("f1").expiringAt(soon), 2);
+
+        assertMap(soon, flags);
+    }
+
+    @Test
+    void aRenewalDoesNotReviveAMapWhoseEndTheCoordinatorMissed() {
+        update(0, enabling("old").expiringAt(later), 3);
+        beginMissingWrites();
+        update(0, enabling("a").expiringAt(0), 2);
+        cluster.advanceMillis(1_000);
+
+        update(STALE, enabling("b").expiringAt(soon), 2);
+
+        assertMap(soon, "b");
+    }
+
+    @Test
+    void anUpdateOfAnExpiringMapNeedsOnlyWReplicas() {
+        cluster.machines.get(1).crash();
+        cluster.machines.get(STALE).crash();
+
+        update(0, enabling("a").expiringAt(soon), 1);
+        update(0, enabling("b"), 1);
+
+        assertMap(soon, "a", "b");
+    }
+
+    @Test
+    void aMapWithoutAnExpiryIsNotReadEvenIfItOnceHadOne() {
+        List<Message> sent = new ArrayList<>();
+        cluster.interceptor.dropFilter = (_, message) -> !sent.add(message);
+        update(0, enabling("a"), 3);
+        assertThat(sent).noneMatch(PeerRequest.Read.class::isInstance);
+
+        update(0, enabling("b").expiringAt(Value.NEVER), 3);
+        assertThat(sent).anyMatch(PeerRequest.Read.class::isInstance);
+        sent.clear();
+
+        update(0, enabling("c"), 3);
+        assertThat(sent).noneMatch(PeerRequest.Read.class::isInstance);
+    }
+}
