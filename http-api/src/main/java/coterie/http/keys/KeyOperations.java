@@ -28,8 +28,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes ordinary keys for single requests, batches and prefix deletes, so that all of
- * them have the same rules and problems. Listeners are called on the thread of the key's shard.
+ * Reads and writes ordinary keys for single requests and batches, so that both have the same rules
+ * and problems. Listeners are called on the thread of the key's shard.
  */
 public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMeter meter) {
 
@@ -168,41 +168,6 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                 timeoutNanos,
                 null,
                 outcome -> listener.accept(result(key, action, options, outcome)));
-    }
-
-    /**
-     * Deletes a key if it has a value. Unlike a delete without a context, this fails if the read
-     * misses its R, and reports an absent key, which prefix deletes do not count.
-     */
-    void readAndDelete(
-            Key key,
-            RequestHeaders readOptions,
-            RequestHeaders writeOptions,
-            long timeoutNanos,
-            Consumer<KeyResult> listener) {
-        long deadline = System.nanoTime() + timeoutNanos;
-        get(
-                key,
-                null,
-                readOptions,
-                timeoutNanos,
-                null,
-                outcome -> {
-                    if (outcome instanceof ReadOutcome.Read read && !read.siblings().isAbsent()) {
-                        ContextTokens.ClientContext context =
-                                new ContextTokens.ClientContext(
-                                        read.siblings().context(), read.latestWriteMillis());
-                        write(
-                                key,
-                                KeyWrite.Store.DELETE,
-                                context,
-                                writeOptions,
-                                Math.max(1, deadline - System.nanoTime()),
-                                listener);
-                    } else {
-                        listener.accept(result(key, readOptions, outcome));
-                    }
-                });
     }
 
     private KeyResult result(Key key, RequestHeaders options, ReadOutcome outcome) {

@@ -6,17 +6,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
+import coterie.http.FakeStore;
 import coterie.http.RawClient;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.ClientLimits;
 import coterie.http.edge.Subrequests;
 import coterie.http.edge.TrustedProxies;
 import coterie.replication.api.Failure;
+import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.Command;
 import coterie.ring.ClusterId;
+import coterie.ring.Epoch;
 import coterie.ring.await.Await;
 import coterie.security.Secrets;
+import coterie.storage.version.CausalContext;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -110,6 +115,17 @@ class BatchRouteTest {
                         server.registry.get("coterie.http.requests.running").gauge().value() == 0
                                 && server.registry.get("coterie.http.held.bytes").gauge().value()
                                         < 500);
+    }
+
+    @Test
+    void onlyThePartialWriteIsMarkedPartial() {
+        QuorumReceipt receipt = new QuorumReceipt(List.of(), 2, FakeStore.N1, Epoch.FIRST);
+        api.store.nextWrite = new WriteOutcome.Written(CausalContext.EMPTY, receipt).asPartial();
+
+        JsonNode results = sendBatch(List.of(op("delete", "a", ""), op("delete", "a", "")));
+
+        assertThat(results.valueStream().map(result -> result.path("partial").asBoolean()))
+                .containsExactly(true, false);
     }
 
     @Test

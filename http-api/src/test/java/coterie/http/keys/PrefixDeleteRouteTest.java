@@ -7,6 +7,7 @@ import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
 import coterie.replication.api.Failure;
+import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
@@ -92,6 +93,30 @@ class PrefixDeleteRouteTest {
                     .isEqualTo("{\"deleted\":0}");
             assertThat(node.request("GET", "/v1/strong/b/k").text()).isEqualTo("concurrent");
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void pageIsPartialIfTooFewPrimariesCanBeRead(boolean isPrimaryLost)
+            throws InterruptedException {
+        store("/v1/kv/b", "k");
+        api.store.fallbackForN2 = new NodeId("n4");
+        api.store.holdsResponses = true;
+        CompletableFuture<RawClient.Response> deleted =
+                CompletableFuture.supplyAsync(() -> api.request("DELETE", "/v1/kv/b?all=true"));
+        Runnable sloppyRead = api.store.heldResponses.take();
+        api.store.holdsResponses = false;
+        api.store.fallbackForN2 = null;
+        if (isPrimaryLost) {
+            api.store.nextRead =
+                    new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE);
+        }
+
+        sloppyRead.run();
+
+        assertThat(deleted.join().json().has("partial")).isEqualTo(isPrimaryLost);
+        assertThat(deleted.join().text()).contains("\"deleted\":1", "[\"n2\"]");
+        assertThat(api.store.gets.getLast().kind()).isEqualTo(Quorum.Kind.LOCAL);
     }
 
     @Test

@@ -46,4 +46,8 @@ public record ListRequest(
             String bucket, byte[] prefix, byte @Nullable [] after, int limit, long timeoutNanos) {
         this(bucket, prefix, after, limit, null, null, timeoutNanos);
     }
+
+    public ListRequest withQuorum(@Nullable Integer newN, ReplicaCount newR) {
+        return new ListRequest(bucket, prefix, after, limit, newN, newR, kind, timeoutNanos);
+    }
 }

@@ -1,0 +1,240 @@
+package coterie.replication.quorum;
+
+import static coterie.storage.version.Tombstone.TOMBSTONE;
+import static java.util.Objects.requireNonNullElse;
+
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Coverage;
+import coterie.replication.api.Failure;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.ListOutcome;
+import coterie.replication.api.ListOutcome.Listed;
+import coterie.replication.api.ListRequest;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.StrongKeys;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.membership.ClusterView;
+import coterie.replication.strong.register.Condition;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PreferenceList;
+import coterie.ring.Target;
+import coterie.storage.Change;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Deletes one page of the keys with a prefix. The caller lists the page, and then deletes its keys
+ * at its own pace. Thread-safe.
+ *
+ * <p>Unlike {@link ReadBeforeWrite}, it deletes only what it has read, so a concurrent write
+ * survives. It writes nothing if the key is absent or the read fails.
+ */
+public sealed interface PrefixDelete {
+
+    void list(Consumer<ListOutcome> listener);
+
+    /** Deletes a listed key, without waiting for the replicas that are missing so far. */
+    void delete(Key key, Coverage soFar, long timeoutNanos, Consumer<Outcome> listener);
+
+    /** The result for one key. */
+    sealed interface Outcome {}
+
+    /** The listed value was deleted, or was already gone. */
+    record Done(boolean isDeleted, Coverage coverage) implements Outcome {}
+
+    record Failed(Failure failure, boolean isWrite) implements Outcome {}
+
+    record Rejected(Change.WriteRejection reason) implements Outcome {}
+
+    private static LongSupplier countdown(LongSupplier clock, long nanos) {
+        long deadline = clock.getAsLong() + nanos;
+        return () -> Math.max(1, deadline - clock.getAsLong());
+    }
+
+    /** Reads all available primaries, because a write with a lower N is only on the first. */
+    record Ordinary(
+            KeyValueStore store,
+            ClusterView cluster,
+            LongSupplier clock,
+            ListRequest page,
+            @Nullable ReplicaCount w)
+            implements PrefixDelete {
+
+        /** By default, it overlaps W. A lower R would skip the keys that a stale replica lacks. */
+        private ReplicaCount minR() {
+            if (page.r() != null) {
+                return page.r();
+            }
+            BucketProperties bucket = cluster.metadata().bucket(page.bucket());
+            int members = cluster.eligibleOwnerCount();
+            int n = requireNonNullElse(page.n(), Math.min(bucket.n(), members));
+            ReplicaCount r = bucket.overlappingR(members);
+            if (page.kind() == Quorum.Kind.SESSION && 2 * r.resolve(n) <= n) {
+                return ReplicaCount.Symbolic.QUORUM;
+            }
+            return r.resolve(n) > n ? ReplicaCount.Symbolic.ALL : r;
+        }
+
+        @Override
+        public void list(Consumer<ListOutcome> listener) {
+            ReplicaCount r = minR();
+            // A listing with R = 1 reads only one replica, unless it names another N.
+            boolean needsN = page.n() == null && page.r() == null && r.isOne();
+            store.list(
+                    needsN ? page.withQuorum(1, r) : page.withQuorum(page.n(), r),
+                    outcome -> listener.accept(ignoringExtraKeys(outcome)));
+        }
+
+        /** A partial listing of all replicas only has too many keys, which does no harm here. */
+        private static ListOutcome ignoringExtraKeys(ListOutcome outcome) {
+            return outcome instanceof Listed(var keys, var next, Coverage coverage)
+                            && coverage.missingReplicas().isEmpty()
+                    ? new Listed(keys, next, Coverage.withoutRegions(coverage.missingRegions()))
+                    : outcome;
+        }
+
+        @Override
+        public void delete(Key key, Coverage soFar, long timeoutNanos, Consumer<Outcome> listener) {
+            new KeyDelete(key, soFar, countdown(clock, timeoutNanos), listener).start();
+        }
+
+        private final class KeyDelete {
+            private final Key key;
+            private final LongSupplier remainingNanos;
+            private final Consumer<Outcome> listener;
+            private final ReplicaCount minR = minR();
+            private Coverage coverage;
+            private int required;
+
+            KeyDelete(Key key, Coverage soFar, LongSupplier nanos, Consumer<Outcome> listener) {
+                this.key = key;
+                this.coverage = soFar;
+                this.remainingNanos = nanos;
+                this.listener = listener;
+            }
+
+            void start() {
+                BucketProperties bucket = cluster.metadata().bucket(key.bucket());
+                PreferenceList list =
+                        cluster.preferenceList(
+                                cluster.ring().partitioner().of(key),
+                                requireNonNullElse(page.n(), bucket.n()),
+                                requireNonNullElse(page.kind(), bucket.kind()));
+                required = Math.min(minR.resolve(list.n()), list.n());
+                List<NodeId> available = new ArrayList<>(list.primaries());
+                available.removeAll(coverage.missingReplicas());
+                if (available.size() <= required || (page.r() != null && minR.isOne())) {
+                    readMinimum();
+                } else {
+                    ReplicaCount r = new ReplicaCount.Exactly(available.size());
+                    read(r, page.kind(), remainingNanos.getAsLong() / 3, this::onPrimariesMissed);
+                }
+            }
+
+            private void onPrimariesMissed(Failure failure) {
+                coverage =
+                        coverage.and(
+                                failure instanceof Failure.QuorumNotMet notMet
+                                        ? Coverage.despite(notMet, false)
+                                        : Coverage.PARTIAL);
+                readMinimum();
+            }
+
+            private void readMinimum() {
+                Consumer<Failure> fail = failure -> listener.accept(new Failed(failure, false));
+                read(minR, page.kind(), remainingNanos.getAsLong(), fail);
+            }
+
+            private void read(
+                    ReplicaCount r, Quorum.@Nullable Kind kind, long nanos, Consumer<Failure> onFailure) {
+                store.get(
+                        new GetRequest(key, null, page.n(), r, kind, nanos),
+                        outcome -> {
+                            switch (outcome) {
+                                case ReadOutcome.Read read -> onRead(read);
+                                case Failure failure -> onFailure.accept(failure);
+                            }
+                        });
+            }
+
+            private void onRead(ReadOutcome.Read read) {
+                List<NodeId> replaced =
+                        read.receipt().replicas().stream()
+                                .filter(target -> !target.isPrimary())
+                                .map(Target::intendedPrimary)
+                                .toList();
+                coverage = coverage.and(new Coverage(replaced, false));
+                if (replaced.isEmpty()
+                        || read.receipt().replicas().size() - replaced.size() >= required) {
+                    write(read, coverage);
+                } else {
+                    // A fallback may merely have overtaken a primary.
+                    Coverage partial = coverage.and(Coverage.PARTIAL);
+                    read(minR, Quorum.Kind.LOCAL, remainingNanos.getAsLong() / 3, _ -> write(read, partial));
+                }
+            }
+
+            private void write(ReadOutcome.Read read, Coverage total) {
+                if (read.siblings().isAbsent()) {
+                    listener.accept(new Done(false, total));
+                    return;
+                }
+                long nanos = remainingNanos.getAsLong();
+                store.put(
+                        new PutRequest(key, TOMBSTONE, null, page.n(), w, page.kind(), nanos)
+                                .withContext(read.siblings().context(), read.latestWriteMillis()),
+                        outcome -> listener.accept(outcomeOf(outcome, total)));
+            }
+        }
+
+        private static Outcome outcomeOf(WriteOutcome outcome, Coverage coverage) {
+            return switch (outcome) {
+                case WriteOutcome.Written _, WriteOutcome.NotTouched _ -> new Done(true, coverage);
+                case WriteOutcome.Rejected rejected -> new Rejected(rejected.reason());
+                case Failure failure -> new Failed(failure, true);
+            };
+        }
+    }
+
+    record Strong(StrongKeys keys, LongSupplier clock, ListRequest page) implements PrefixDelete {
+
+        @Override
+        public void list(Consumer<ListOutcome> listener) {
+            keys.listStrong(page, listener);
+        }
+
+        @Override
+        public void delete(Key key, Coverage soFar, long timeoutNanos, Consumer<Outcome> listener) {
+            LongSupplier nanos = countdown(clock, timeoutNanos);
+            keys.execute(
+                    new StrongRequest(key, StrongRequest.Read.READ, null, timeoutNanos),
+                    read -> {
+                        if (read instanceof StrongOutcome.Found found) {
+                            Condition unchanged = new Condition.Unchanged(found.version());
+                            var delete = new StrongRequest.Change(unchanged, TOMBSTONE);
+                            keys.execute(
+                                    new StrongRequest(key, delete, null, nanos.getAsLong()),
+                                    outcome -> listener.accept(outcomeOf(outcome, true)));
+                        } else {
+                            listener.accept(outcomeOf(read, false));
+                        }
+                    });
+        }
+
+        private static Outcome outcomeOf(StrongOutcome outcome, boolean isWrite) {
+            return outcome instanceof Failure failure
+                    ? new Failed(failure, isWrite)
+                    : new Done(outcome instanceof StrongOutcome.Changed, Coverage.COMPLETE);
+        }
+    }
+}
