@@ -13,11 +13,13 @@ import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.quorum.PrefixDelete;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,14 +46,16 @@ final class PlainWorkload {
     private static final int KEYS = 24;
     private static final int BURST_STEPS = 50;
     private static final int PAGE_KEYS = 10;
+    private static final int DELETE_PAGE_KEYS = 3;
     private static final long TIMEOUT_NANOS = 5_000 * Scenario.MILLIS;
     private static final long DAY_MILLIS = 86_400_000;
 
-    /** A bug of release 0.4.0, which the client plants by sending equivalent requests. */
+    /** A bug that the client plants by sending equivalent requests. */
     enum Fault {
         NONE,
         DELETES_WHAT_ONE_REPLICA_HAS,
         LISTS_ONE_REPLICA,
+        PREFIX_DELETE_READS_ONE_REPLICA,
         TOUCH_REWRITES_VALUE
     }
 
@@ -180,7 +184,12 @@ final class PlainWorkload {
             case 3 -> delete(key);
             case 4 -> touch(key);
             case 5 -> raceWithTouch(key);
-            case 6 -> list();
+            case 6 -> {
+                if (random.nextInt(3) == 0) {
+                    deletePrefixOf(key);
+                }
+                list();
+            }
             default -> read(key);
         }
     }
@@ -230,6 +239,59 @@ final class PlainWorkload {
         if (confirmOrAbandon(key, outcome)) {
             values(key).clear();
         }
+    }
+
+    /** Later listings and reads check the keys both inside and outside the prefix. */
+    private void deletePrefixOf(Key sample) {
+        byte[] prefix = Arrays.copyOf(sample.bytes(), 2);
+        List<Key> matching =
+                model.keySet().stream()
+                        .filter(key -> Arrays.equals(Arrays.copyOf(key.bytes(), 2), prefix))
+                        .toList();
+        matching.forEach(key -> record("delete " + key + " by prefix"));
+        ReplicaCount r =
+                fault == Fault.PREFIX_DELETE_READS_ONE_REPLICA ? ReplicaCount.Symbolic.ONE : null;
+        byte[] after = null;
+        do {
+            ListRequest request =
+                    new ListRequest(
+                            BUCKET, prefix, after, DELETE_PAGE_KEYS, r, null, TIMEOUT_NANOS);
+            Object outcome =
+                    send("prefix delete", (node, listener) -> deletePage(node, request, listener))
+                            .get();
+            if (!(outcome instanceof ListOutcome.Listed page) || page.isPartial()) {
+                matching.forEach(model::remove);
+                return;
+            }
+            after = page.next();
+        } while (after != null);
+        matching.forEach(key -> values(key).clear());
+    }
+
+    /** The first outcome is the page, unless a key's delete has failed or was partial. */
+    private void deletePage(Node node, ListRequest request, Consumer<Object> listener) {
+        PrefixDelete delete =
+                new PrefixDelete.Ordinary(
+                        node.ordinaryKeys(), node, cluster.scheduler()::now, request, null);
+        delete.list(listed -> {
+            if (!(listed instanceof ListOutcome.Listed page) || page.keys().isEmpty()) {
+                listener.accept(listed);
+                return;
+            }
+            int[] remaining = {page.keys().size()};
+            Consumer<PrefixDelete.Outcome> onKey =
+                    outcome -> {
+                        if (!(outcome instanceof PrefixDelete.Done done)
+                                || done.coverage().isPartial()) {
+                            listener.accept(outcome);
+                        } else if (--remaining[0] == 0) {
+                            listener.accept(page);
+                        }
+                    };
+            for (byte[] name : page.keys()) {
+                delete.delete(Key.of(BUCKET, name), page.coverage(), TIMEOUT_NANOS, onKey);
+            }
+        });
     }
 
     /** Earlier or later than the current expiry, but never within the run. */
