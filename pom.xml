@@ -52,6 +52,8 @@
         <errorprone.version>2.50.0</errorprone.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
         <jackson.version>2.21.9</jackson.version>
+        <!-- The version that lmdbjava uses, because its native library must match. -->
+        <jffi.version>1.3.14</jffi.version>
         <jmh.version>1.37</jmh.version>
         <google-java-format.version>2.0.0</google-java-format.version>
         <jspecify.version>1.0.1</jspecify.version>

@@ -28,6 +28,12 @@
             <artifactId>lmdbjava</artifactId>
         </dependency>
         <dependency>
+            <groupId>com.github.jnr</groupId>
+            <artifactId>jffi</artifactId>
+            <!-- Not managed, so that the convergence check compares it with lmdbjava's. -->
+            <version>${jffi.version}</version>
+        </dependency>
+        <dependency>
             <groupId>com.github.luben</groupId>
             <artifactId>zstd-jni</artifactId>
         </dependency>
