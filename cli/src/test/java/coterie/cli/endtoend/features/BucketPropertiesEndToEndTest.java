@@ -76,6 +76,23 @@ class BucketPropertiesEndToEndTest {
     }
 
     @Test
+    void clientSetsAndRemovesChangeFeedAndTtl() throws Exception {
+        try (EmbeddedCluster cluster = cluster("one", 1);
+                Coterie client = cluster.client()) {
+            PropertyChanges none = PropertyChanges.NONE;
+            PropertyChanges both = none.ttl(Duration.ofHours(1)).changeFeed(Duration.ofHours(2));
+
+            assertThat(client.updateProperties("b", both).join().toString())
+                    .contains("\"ttl\":\"1h\"", "\"changes\":\"2h\"");
+            assertThat(client.updateProperties("b", none.withoutTtl()).join().toString())
+                    .contains("changes")
+                    .doesNotContain("ttl");
+            assertThat(client.updateProperties("b", none.withoutChangeFeed()).join().toString())
+                    .doesNotContain("changes");
+        }
+    }
+
+    @Test
     void typedInputWorksOrIsNamed() throws Exception {
         try (EmbeddedCluster cluster = cluster("one", 1);
                 Coterie client = cluster.client()) {
