@@ -3,6 +3,7 @@
 import httpx
 
 TRANSIENT = (429, 502, 503, 504)
+RETRIABLE = (*TRANSIENT, 507)
 _PROBLEM = "urn:coterie:problem:"
 
 

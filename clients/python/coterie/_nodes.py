@@ -39,11 +39,15 @@ def in_background(task: Callable[[], T]) -> Future[T]:
     return future
 
 
+def _reports_sickness(response: httpx.Response) -> bool:
+    return response.headers.get("Coterie-Health") not in (None, "healthy")
+
+
 class Node:
     def __init__(self, url: str, http: httpx.Client) -> None:
         self.url = url.rstrip("/")
         self.region: str | None = None
-        self.identified = self.failed = self._sick = False
+        self.identified = self.failed = self.sick = False
         self.silent_since = inf
         self._http = http
         self._lock = Lock()
@@ -51,13 +55,19 @@ class Node:
         self._probe: Future[None] | None = None
 
     def is_suspect(self) -> bool:
-        return not self.identified or self._sick or monotonic() - self.silent_since > SUSPECT_AFTER
+        return not self.identified or self.sick or monotonic() - self.silent_since > SUSPECT_AFTER
 
     def is_frozen(self) -> bool:
         return monotonic() - self.silent_since > FROZEN_AFTER
 
     def is_down(self) -> bool:
         return self.failed or self.is_frozen()
+
+    def on_response(self, response: httpx.Response) -> None:
+        """A missing header proves nothing, because a node of 0.5.0 sends it only to probes."""
+        self.silent_since = inf
+        if _reports_sickness(response):
+            self.sick = True
 
     def probe(self, at_most_every: float = 0) -> Future[None]:
         with self._lock:
@@ -73,11 +83,11 @@ class Node:
         except Exception:
             self.failed = True
             raise
-        self.silent_since = inf
+        self.on_response(response)
         self.failed = response.status_code in TRANSIENT
         if not self.failed:
             self.region = response.headers.get("Coterie-Region")
-            self._sick = response.headers.get("Coterie-Health", "healthy") != "healthy"
+            self.sick = _reports_sickness(response)
             self.identified = True
 
 
@@ -113,7 +123,7 @@ class NodeSelector:
                 return first
             self._first_used = self._first_used or first
         penalties = {
-            node: (node.is_down(), self._is_remote(node), tried.count(node), node.is_suspect())
+            node: (node.is_down(), self._is_remote(node), tried.count(node), node.sick, node.is_suspect())
             for node in self._nodes
             if self._fail_over or not self._is_remote(node)
         }

@@ -6,7 +6,6 @@ from collections.abc import Callable
 from concurrent.futures import FIRST_COMPLETED, Future, wait
 from dataclasses import dataclass
 from itertools import count
-from math import inf
 from os import getpid
 from random import uniform
 from time import monotonic, sleep
@@ -14,7 +13,7 @@ from time import monotonic, sleep
 import httpx
 
 from ._connections import Connections
-from ._errors import TRANSIENT, CoterieError, UnavailableError, problem
+from ._errors import RETRIABLE, CoterieError, UnavailableError, problem
 from ._nodes import HedgeBudget, Node, NodeSelector, in_background
 
 # Times are in seconds.
@@ -174,7 +173,8 @@ class _Call:
         other = self.nodes.choose(self.turn, self.tried)
         if not other or other in unusable or other.is_down() or self.not_before.get(other, 0) > monotonic():
             return
-        if self.may_resend(0) if frozen else self.state.hedges.try_hedge():
+        # A sick node must not overtake a healthy one, because its response may be stale.
+        if self.may_resend(0) if frozen else (node.sick or not other.sick) and self.state.hedges.try_hedge():
             self.start(other)
 
     def finish(self, future: Future[httpx.Response]) -> httpx.Response | CoterieError:
@@ -183,7 +183,7 @@ class _Call:
             response = future.result(0)
         except Exception as cause:
             return self.on_failure(node, cause, not isinstance(cause, (httpx.ConnectError, httpx.ConnectTimeout)))
-        node.silent_since = inf
+        node.on_response(response)
         if self.is_key_read:
             self.state.hedges.on_read(monotonic() - started)
         status = response.status_code
@@ -201,7 +201,7 @@ class _Call:
             node.probe(CHECK_INTERVAL)
         header = response.headers.get("Retry-After", "")
         retry_after = int(header) if re.fullmatch("[0-9]{1,9}", header) else 0
-        if status not in TRANSIENT or retry_after > MAX_RETRY_AFTER:
+        if status not in RETRIABLE or retry_after > MAX_RETRY_AFTER:
             raise error
         if retry_after:
             self.not_before[node] = monotonic() + retry_after + self.pause()

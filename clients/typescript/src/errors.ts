@@ -31,6 +31,7 @@ const BY_STATUS: Record<number, typeof CoterieError> = {
 };
 
 export const isTransient = (status: number) => [429, 502, 503, 504].includes(status);
+export const isRetriable = (status: number) => isTransient(status) || status === 507;
 export const hasCode = (error: unknown, code: string) => error instanceof CoterieError && error.code === code;
 
 export function problem(

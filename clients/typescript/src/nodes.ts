@@ -1,5 +1,5 @@
 import { isTransient } from "./errors.js";
-import { exchange, type Fetch } from "./http.js";
+import { exchange, type Fetch, type Reply } from "./http.js";
 
 const PROBE_TIMEOUT_MS = 3000;
 const PROBE_INTERVAL_MS = 1000;
@@ -12,9 +12,12 @@ const MAX_HEDGE_CREDIT = 100 * READS_PER_HEDGE;
 // Each penalty outweighs all smaller ones.
 const BUSY = 1;
 const SUSPECT = 2;
-const PER_ATTEMPT = 4;
+const SICK = 4;
+const PER_ATTEMPT = 8;
 const REMOTE = 2 ** 41;
 const DOWN = 2 ** 42;
+
+const reportsSickness = (reply: Reply) => (reply.headers.get("Coterie-Health") ?? "healthy") !== "healthy";
 
 /** A node's address and health. */
 export class Node {
@@ -22,8 +25,8 @@ export class Node {
   isIdentified = false;
   hasFailed = false;
   inFlight = 0;
-  silentSince = Infinity;
-  private isSick = false;
+  isSick = false;
+  private silentSince = Infinity;
   private probedAt = -Infinity;
   private probing: Promise<Error | undefined> | undefined;
 
@@ -44,6 +47,12 @@ export class Node {
     return this.hasFailed || this.isFrozen;
   }
 
+  /** A missing header proves nothing, because a node of 0.5.0 sends it only to probes. */
+  onResponse(reply: Reply): void {
+    this.silentSince = Infinity;
+    this.isSick ||= reportsSickness(reply);
+  }
+
   probeAtMostEvery(intervalMs: number): void {
     if (performance.now() - this.probedAt >= intervalMs) void this.probe();
   }
@@ -61,10 +70,10 @@ export class Node {
     this.probing = undefined;
     this.hasFailed = reply instanceof Error || isTransient(reply.status);
     if (reply instanceof Error) return reply;
-    this.silentSince = Infinity;
+    this.onResponse(reply);
     if (!this.hasFailed) {
       this.region = reply.headers.get("Coterie-Region") ?? undefined;
-      this.isSick = (reply.headers.get("Coterie-Health") ?? "healthy") !== "healthy";
+      this.isSick = reportsSickness(reply);
       this.isIdentified = true;
     }
     return undefined;
@@ -107,6 +116,7 @@ export class NodeSelector {
     const penalties = allowed.map(
       (node) =>
         (node.isDown ? DOWN : node.isSuspect ? SUSPECT : 0) +
+        (node.isSick ? SICK : 0) +
         (this.isRemote(node) ? REMOTE : 0) +
         PER_ATTEMPT * tried.filter((other) => other === node).length +
         (node.inFlight < this.maxConnections / local.length ? 0 : BUSY),

@@ -1,4 +1,4 @@
-import { CoterieError, isTransient, problem, UnavailableError } from "./errors.js";
+import { CoterieError, isRetriable, problem, UnavailableError } from "./errors.js";
 import { exchange, type Fetch, type Reply, sleep, wasNotSent } from "./http.js";
 import { HedgeBudget, type Node, type NodeSelector } from "./nodes.js";
 
@@ -164,12 +164,14 @@ class Call {
     const other = this.nodes.choose(this.turn, this.tried);
     if (!other?.isIdentified || other === node || other.isDown || this.waitMs(other) > 0) return;
     void this.lookUpResend();
+    // A sick node must not overtake a healthy one, because its response may be stale.
+    if (!isFrozen && other.isSick && !node.isSick) return;
     if (isFrozen ? this.mayResend : this.transport.hedges.tryHedge()) this.start(other);
   }
 
   private finish({ node, startedAt }: Attempt, reply: Reply | Error): Reply | CoterieError {
     if (reply instanceof Error) return this.onFailure(node, reply, !wasNotSent(reply));
-    node.silentSince = Infinity;
+    node.onResponse(reply);
     if (this.isKeyRead) this.transport.hedges.onRead(performance.now() - startedAt);
     const { status, headers, body } = reply;
     if (status >= 200 && status <= 300) return reply;
@@ -179,7 +181,7 @@ class Call {
     if (this.isKeyRead && isMissing) return reply;
     if (status >= 500 && this.nodes.usesProbes) node.probeAtMostEvery(CHECK_INTERVAL_MS);
     const retryAfterMs = 1000 * Number(headers.get("Retry-After"));
-    if (!isTransient(status) || retryAfterMs > MAX_RETRY_AFTER_MS) throw error;
+    if (!isRetriable(status) || retryAfterMs > MAX_RETRY_AFTER_MS) throw error;
     if (retryAfterMs > 0) this.notBefore.set(node, performance.now() + retryAfterMs + this.pauseMs());
     this.mayHaveApplied = error.mayHaveApplied;
     return error;

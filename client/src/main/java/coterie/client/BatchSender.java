@@ -113,7 +113,8 @@ final class BatchSender {
         Call.Plan plan =
                 new Call.Plan(
                         isRead ? Set.of(Mode.READ_ONLY) : Set.of(),
-                        items.get(part.get(0)).target(),
+                        // A retry does not insist on the replica that has failed.
+                        attempt == 1 ? items.get(part.get(0)).target() : request.target(),
                         mode -> mayResend(mode, part));
         return partClient
                 .send(request, plan)
@@ -276,7 +277,7 @@ final class BatchSender {
                             && results[i]
                                     .failure()
                                     .filter(failure ->
-                                            CoterieException.isTransient(failure.status()))
+                                            CoterieException.isRetriable(failure.status()))
                                     .isPresent();
             if (canRetry && !keysWithLaterResult.contains(key)) {
                 retries.add(0, i);

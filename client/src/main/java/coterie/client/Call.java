@@ -222,14 +222,14 @@ final class Call {
         node.inFlight.addAndGet(connections);
         try {
             if (isProbing) {
-                transport.exchange(
-                        node.address(HttpRequest.newBuilder(), "/health/live"),
-                        timeout.compareTo(Endpoint.PROBE_TIMEOUT) < 0
-                                ? timeout
-                                : Endpoint.PROBE_TIMEOUT,
-                        false,
-                        abort);
-                node.onResponse();
+                node.onResponse(
+                        transport.exchange(
+                                node.address(HttpRequest.newBuilder(), "/health/live"),
+                                timeout.compareTo(Endpoint.PROBE_TIMEOUT) < 0
+                                        ? timeout
+                                        : Endpoint.PROBE_TIMEOUT,
+                                false,
+                                abort));
                 isProbing = false;
             }
             onResponse(node, exchange(node));
@@ -265,7 +265,7 @@ final class Call {
                             timeout.plusMillis(request.body().length / MIN_UPLOAD_BYTES_PER_MILLI),
                             plan.modes().contains(Mode.STREAMED),
                             abort);
-            node.onResponse();
+            node.onResponse(response);
             if (isKeyRead) {
                 dispatcher.hedges.onRead(System.nanoTime() - startNanos);
             }
@@ -290,7 +290,8 @@ final class Call {
     /**
      * Only the read of a key is hedged for being slow. Other reads are costly, and a repeated write
      * can leave a sibling, so they wait for evidence that the node is frozen. Such a node may hold
-     * all connections, so their rescue bypasses the queue.
+     * all connections, so their rescue bypasses the queue. A sick node must not overtake a healthy
+     * one, because its response may be stale.
      */
     private synchronized void check(Endpoint node) {
         if (!nextChecks.containsKey(node) || transport.isClosed()) {
@@ -312,7 +313,7 @@ final class Call {
                 && waitNanos(other) <= 0
                 && (isFrozen
                         ? mayResend(Mode.UNQUEUED).getNow(false)
-                        : dispatcher.hedges.tryHedge())) {
+                        : (node.isSick() || !other.isSick()) && dispatcher.hedges.tryHedge())) {
             isHedged = true;
             tried.add(other);
             enqueue(() -> sendTo(other), isQueued && !isFrozen);
@@ -345,7 +346,7 @@ final class Call {
             node.probeAtMostEvery(CHECK_INTERVAL);
         }
         Duration wait = response.retryAfter();
-        if (CoterieException.isTransient(response.status())
+        if (CoterieException.isRetriable(response.status())
                 && wait.compareTo(MAX_RETRY_AFTER) <= 0) {
             // Retry-After applies only to this node, so another node may be tried sooner.
             if (!wait.isZero()) {

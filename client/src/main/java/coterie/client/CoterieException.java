@@ -71,6 +71,11 @@ public final class CoterieException extends RuntimeException {
     }
 
     /** Whether the same request may succeed later or on another node. */
+    static boolean isRetriable(int status) {
+        return isTransient(status) || status == 507;
+    }
+
+    /** Whether the node is overloaded or unavailable. */
     static boolean isTransient(int status) {
         return status == 429 || (status >= 502 && status <= 504);
     }

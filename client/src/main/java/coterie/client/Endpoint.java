@@ -15,7 +15,7 @@ final class Endpoint {
     static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
     static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
 
-    /** A node that has been silent for this long after a probe is the last choice for requests. */
+    /** A node that has been silent for this long after a probe is avoided. */
     private static final Duration SUSPECT_AFTER = Duration.ofMillis(100);
 
     /** After this long, the requests that it holds are also sent to other nodes. */
@@ -73,6 +73,11 @@ final class Endpoint {
         return isWithin(respondedAtNanos, time);
     }
 
+    /** Whether the node has reported that it is not healthy. */
+    boolean isSick() {
+        return isSick;
+    }
+
     boolean isSuspect() {
         return !isIdentified || isSick || isSilentFor(SUSPECT_AFTER);
     }
@@ -90,9 +95,17 @@ final class Endpoint {
         return eventNanos != null && System.nanoTime() - eventNanos < time.toNanos();
     }
 
-    void onResponse() {
+    /** A missing header proves nothing, because a node of 0.5.0 sends it only to probes. */
+    void onResponse(HttpResponse<?> response) {
+        if (reportsSickness(response)) {
+            isSick = true;
+        }
         respondedAtNanos = System.nanoTime();
         silentSinceNanos = null;
+    }
+
+    private static boolean reportsSickness(HttpResponse<?> response) {
+        return !response.headers().firstValue("Coterie-Health").orElse("healthy").equals("healthy");
     }
 
     void onFailure() {
@@ -142,14 +155,10 @@ final class Endpoint {
             onFailure();
         } else {
             region = response.headers().firstValue("Coterie-Region").orElse(null);
-            isSick =
-                    !response.headers()
-                            .firstValue("Coterie-Health")
-                            .orElse("healthy")
-                            .equals("healthy");
+            isSick = reportsSickness(response);
             isIdentified = true;
             failedAtNanos = null;
         }
-        onResponse();
+        onResponse(response);
     }
 }

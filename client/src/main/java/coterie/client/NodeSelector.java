@@ -32,7 +32,8 @@ final class NodeSelector {
     // Each penalty outweighs all smaller ones.
     private static final long BUSY = 1;
     private static final long SUSPECT = 1L << 1;
-    private static final long PER_ATTEMPT = 1L << 2;
+    private static final long SICK = 1L << 2;
+    private static final long PER_ATTEMPT = 1L << 3;
     private static final long REMOTE = 1L << 41;
     private static final long DOWN = 1L << 42;
 
@@ -145,6 +146,7 @@ final class NodeSelector {
 
     private long penalty(Endpoint node) {
         return (isDown(node) ? DOWN : usesProbes() && node.isSuspect() ? SUSPECT : 0)
+                + (usesProbes() && node.isSick() ? SICK : 0)
                 + (isRemote(node) ? REMOTE : 0);
     }
 
