@@ -3,7 +3,7 @@
 from ._buckets import Bucket, Expiry, MapBucket, StrongBucket
 from ._client import Coterie, Options
 from ._errors import AccessError, ConflictError, CoterieError, DecodeError, PreconditionFailedError, UnavailableError
-from ._values import BYTES, JSON, TEXT, Codec, KeyPage, MapValue, Versioned
+from ._values import BYTES, JSON, TEXT, Codec, KeyPage, MapValue, Tracked, Versioned
 
 __all__ = [
     "BYTES",
@@ -23,6 +23,7 @@ __all__ = [
     "Options",
     "PreconditionFailedError",
     "StrongBucket",
+    "Tracked",
     "UnavailableError",
     "Versioned",
 ]

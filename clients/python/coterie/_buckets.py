@@ -3,12 +3,14 @@
 import re
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Mapping
+from copy import copy
 from dataclasses import fields, replace
 from datetime import datetime, timedelta
 from functools import reduce
 from random import uniform
+from threading import Event
 from time import sleep
-from typing import Any, Generic, Literal, TypeVar
+from typing import Any, Generic, Literal, Self, TypeVar
 from urllib.parse import quote, unquote
 from uuid import uuid4
 
@@ -17,9 +19,10 @@ import httpx
 from ._errors import ConflictError, CoterieError, DecodeError, PreconditionFailedError
 from ._nodes import LOG
 from ._transport import Request, Transport
-from ._values import JSON, Codec, KeyPage, MapValue, Sibling, Versioned, siblings
+from ._values import JSON, Codec, KeyPage, MapValue, Sibling, Tracked, Versioned, siblings
 
 T = TypeVar("T")
+R = TypeVar("R")
 
 Expiry = timedelta | datetime | Literal["never"]
 """A time to live, a time with a zone, or "never", which overrides the bucket's `ttl`."""
@@ -56,12 +59,14 @@ class _Keys(ABC, Generic[T]):
 
     _route = "/v1/kv/"
 
-    def __init__(self, transport: Transport, name: str, headers: dict[str, str]) -> None:
+    def __init__(self, transport: Transport, name: str, headers: dict[str, str], resend: bool) -> None:
         if not re.fullmatch("[A-Za-z0-9._-]+@?", name):
             raise ValueError(f"the bucket name is {name!r}, but must consist of A-Z a-z 0-9 . _ -")
         self.name = name
         self._transport = transport
         self._headers = headers
+        self._resend = resend
+        self._on_resend: tuple[Callable[[], None], ...] = ()
 
     def get(self, key: str) -> Versioned[T]:
         """Reads a key, and merges its siblings. A value wins over a concurrent delete."""
@@ -83,6 +88,12 @@ class _Keys(ABC, Generic[T]):
         if isinstance(key, str):
             return self._written(key, None, self._replace_all(self._request("DELETE", key, {})))
         return self._written(key.key, None, self._replace(self._request("DELETE", key.key, {}), key.version))
+
+    def tracked(self, writes: Callable[[Self], R]) -> Tracked[R]:
+        """Calls `writes` with a view of this bucket, and reports whether it resent one after an unknown outcome."""
+        view, resent = copy(self), Event()
+        view._on_resend += (resent.set,)
+        return Tracked(writes(view), resent.is_set())
 
     def page(self, prefix: str = "", *, after: str | None = None, limit: int = 1000) -> KeyPage:
         """Lists one page of keys."""
@@ -125,7 +136,9 @@ class _Keys(ABC, Generic[T]):
         return Request(method, f"{self._route}{_escape(self.name)}/{_escape(key)}", self._headers | headers, body)
 
     def _send(self, write: Request, headers: dict[str, str], resend: bool | Callable[[], bool]) -> httpx.Response:
-        return self._transport.send(replace(write, headers=write.headers | headers, resend=resend))
+        return self._transport.send(
+            replace(write, headers=write.headers | headers, resend=self._resend and resend, on_resend=self._on_resend)
+        )
 
     def _written(self, key: str, value: T | None, response: httpx.Response | None) -> Versioned[T]:
         if response is None:
@@ -167,8 +180,8 @@ class _Keys(ABC, Generic[T]):
 
 
 class _Values(_Keys[T]):
-    def __init__(self, transport: Transport, name: str, headers: dict[str, str], codec: Codec[T]) -> None:
-        super().__init__(transport, name, headers)
+    def __init__(self, transport: Transport, name: str, headers: dict[str, str], resend: bool, codec: Codec[T]) -> None:
+        super().__init__(transport, name, headers, resend)
         self._codec = codec
 
     def put(self, seen: Versioned[T], value: T, *, expires: Expiry | None = None) -> Versioned[T]:
@@ -227,9 +240,15 @@ class Bucket(_Values[T]):
     """Ordinary keys. Concurrent writes become siblings, which reads merge."""
 
     def __init__(
-        self, transport: Transport, name: str, headers: dict[str, str], codec: Codec[T], merge: Callable[[T, T], T]
+        self,
+        transport: Transport,
+        name: str,
+        headers: dict[str, str],
+        resend: bool,
+        codec: Codec[T],
+        merge: Callable[[T, T], T],
     ) -> None:
-        super().__init__(transport, name, headers, codec)
+        super().__init__(transport, name, headers, resend, codec)
         self._merge_function = merge
 
     def add(self, key: str, value: T, *, expires: Expiry | None = None) -> Versioned[T]:

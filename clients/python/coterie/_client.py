@@ -17,13 +17,17 @@ Replicas = int | Literal["one", "quorum", "all"]
 
 @dataclass(frozen=True, kw_only=True)
 class Options:
-    """The consistency of ordinary keys and maps. The defaults are the bucket's properties."""
+    """The consistency of ordinary keys and maps. The defaults are the bucket's properties.
+
+    With `resend=False`, a write whose outcome is unknown fails instead of being sent again.
+    """
 
     n: int | None = None
     r: Replicas | None = None
     w: Replicas | None = None
     quorum: Literal["sloppy", "strict", "local"] | None = None
     session: bool = False
+    resend: bool = True
 
     def _headers(self) -> dict[str, str]:
         values = dict(N=self.n, R=self.r, W=self.w, Quorum=self.quorum, Consistency="session" if self.session else None)
@@ -68,15 +72,15 @@ class Coterie:
         self, name: str, merge: Callable[[T, T], T], *, codec: Codec[T] = JSON, options: Options = Options()
     ) -> Bucket[T]:
         """Ordinary keys. `merge` combines two siblings, with the same result in any order and when repeated."""
-        return Bucket(self._transport, name, options._headers(), codec, merge)
+        return Bucket(self._transport, name, options._headers(), options.resend, codec, merge)
 
     def maps(self, name: str, *, options: Options = Options()) -> MapBucket:
         """Maps, which need no merge function."""
-        return MapBucket(self._transport, name, options._headers())
+        return MapBucket(self._transport, name, options._headers(), options.resend)
 
     def strong_bucket(self, name: str, *, codec: Codec[T] = JSON) -> StrongBucket[T]:
         """Strong keys, with compare-and-set."""
-        return StrongBucket(self._transport, name, {}, codec)
+        return StrongBucket(self._transport, name, {}, True, codec)
 
     def close(self) -> None:
         """Closes this process's connections. Further requests fail with the code `closed`."""

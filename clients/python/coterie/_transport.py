@@ -31,6 +31,7 @@ class Request:
     body: bytes = b""
     # Whether a write may be repeated after an unknown outcome, or how to find that out.
     resend: bool | Callable[[], bool] = False
+    on_resend: tuple[Callable[[], None], ...] = ()
 
 
 class _ProcessState:
@@ -159,6 +160,9 @@ class _Call:
             content=request.body,
             timeout=httpx.Timeout(self.timeout, connect=self.timeout / 2),
         )
+        if self.may_have_applied or self.running:
+            for listener in request.on_resend:
+                listener()
         self.tried.append(node)
         self.sent.append(message)
         self.running[in_background(lambda: http.send(message))] = node, monotonic()

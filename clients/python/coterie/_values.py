@@ -42,6 +42,14 @@ class Versioned(Generic[T]):
 
 
 @dataclass(frozen=True)
+class Tracked(Generic[T]):
+    """If `resent` is true, a write's earlier attempt may take effect too, even after later writes or a delete."""
+
+    result: T
+    resent: bool
+
+
+@dataclass(frozen=True)
 class MapValue:
     """The fields of a map."""
 

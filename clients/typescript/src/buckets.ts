@@ -11,6 +11,12 @@ export interface Versioned<T> {
   readonly expiresAt?: Date;
 }
 
+/** If `resent` is true, a write's earlier attempt may take effect too, even after later writes or a delete. */
+export interface Tracked<R> {
+  readonly result: R;
+  readonly resent: boolean;
+}
+
 export interface Expiry {
   /** A time to live such as "30m", or "none", which overrides the bucket's `ttl`. */
   ttl?: string;
@@ -79,11 +85,13 @@ function latest(times: Sibling["expiresAt"][]): Date | undefined {
 abstract class Keys<T> {
   protected readonly route: string = "/v1/kv/";
   private readonly escapedName: string;
+  private onResend = () => {};
 
   constructor(
     protected readonly transport: Transport,
     readonly name: string,
     private readonly headers: HeaderFields,
+    private readonly allowsResends: boolean,
     private readonly merge?: (first: T, second: T) => T,
   ) {
     this.escapedName = segment("bucket name", name);
@@ -107,6 +115,18 @@ abstract class Keys<T> {
     return typeof key === "string"
       ? this.written(key, undefined, await this.replaceAll(this.request("DELETE", key)))
       : this.written(key.key, undefined, await this.replace(this.request("DELETE", key.key), key.version));
+  }
+
+  /** Calls `writes` with a view of this bucket, and reports whether it resent one after an unknown outcome. */
+  async tracked<R>(writes: (view: this) => Promise<R>): Promise<Tracked<R>> {
+    let resent = false;
+    const view: this = Object.create(this);
+    view.onResend = () => {
+      this.onResend();
+      resent = true;
+    };
+    const result = await writes(view);
+    return { result, resent };
   }
 
   /** Lists one page of keys. */
@@ -163,7 +183,12 @@ abstract class Keys<T> {
   }
 
   protected send(write: Request, headers: HeaderFields, resend: Request["resend"]): Promise<Reply> {
-    return this.transport.send({ ...write, headers: { ...write.headers, ...headers }, resend });
+    return this.transport.send({
+      ...write,
+      headers: { ...write.headers, ...headers },
+      resend: this.allowsResends && resend,
+      onResend: this.onResend,
+    });
   }
 
   protected written(key: string, value: T | undefined, reply: Reply | undefined): Versioned<T> {
@@ -211,10 +236,11 @@ abstract class Values<T> extends Keys<T> {
     transport: Transport,
     name: string,
     headers: HeaderFields,
+    allowsResends: boolean,
     private readonly codec: Codec<T>,
     merge?: (first: T, second: T) => T,
   ) {
-    super(transport, name, headers, merge);
+    super(transport, name, headers, allowsResends, merge);
   }
 
   /** Replaces what `seen` saw. For a strong key, this is a compare-and-set. */

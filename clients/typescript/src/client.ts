@@ -29,6 +29,8 @@ export interface Options {
   w?: Replicas;
   quorum?: "sloppy" | "strict" | "local";
   session?: boolean;
+  /** If false, a write whose outcome is unknown fails instead of being sent again. */
+  resend?: boolean;
 }
 
 const MAX_SETTING = 1_000_000_000;
@@ -81,20 +83,20 @@ export class Coterie {
   bucket<T>(
     name: string,
     merge: (first: T, second: T) => T,
-    { codec = json<T>(), ...options }: Options & { codec?: Codec<T> } = {},
+    { codec = json<T>(), resend = true, ...options }: Options & { codec?: Codec<T> } = {},
   ): Bucket<T> {
     if (typeof merge !== "function") throw new TypeError(`the bucket '${name}' needs a merge function`);
-    return new Bucket(this.transport, name, headersOf(options), codec, merge);
+    return new Bucket(this.transport, name, headersOf(options), resend, codec, merge);
   }
 
   /** Maps, which need no merge function. */
-  maps(name: string, options: Options = {}): MapBucket {
-    return new MapBucket(this.transport, name, headersOf(options));
+  maps(name: string, { resend = true, ...options }: Options = {}): MapBucket {
+    return new MapBucket(this.transport, name, headersOf(options), resend);
   }
 
   /** Strong keys, with compare-and-set. */
   strongBucket<T>(name: string, { codec = json<T>(), ...unknown }: { codec?: Codec<T> } = {}): StrongBucket<T> {
     rejectUnknown(unknown);
-    return new StrongBucket(this.transport, name, {}, codec);
+    return new StrongBucket(this.transport, name, {}, true, codec);
   }
 }

@@ -7,6 +7,7 @@ export type {
   MapUpdateOptions,
   MapValue,
   StrongBucket,
+  Tracked,
   Versioned,
 } from "./buckets.js";
 export { type ClientOptions, Coterie, type Options, type Replicas } from "./client.js";

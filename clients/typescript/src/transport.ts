@@ -18,6 +18,7 @@ export interface Request {
   body?: Uint8Array;
   /** Whether a write may be repeated after an unknown outcome, or how to find that out. */
   resend?: boolean | (() => Promise<boolean>);
+  onResend?: () => void;
 }
 
 /** What the requests of a client share, and the limit on those in flight. */
@@ -146,6 +147,7 @@ class Call {
     const timeoutMs = this.transport.timeoutMs + (body?.length ?? 0) / MIN_UPLOAD_BYTES_PER_MS;
     const attempt: Attempt = { node, startedAt: performance.now(), abort: new AbortController() };
     const init = { method, headers: this.headers, body };
+    if (this.mayHaveApplied || this.running.size > 0) this.request.onResend?.();
     this.tried.push(node);
     this.running.add(attempt);
     node.inFlight++;

@@ -180,16 +180,39 @@ public final class Batch {
         private final List<byte[]> values;
         private final @Nullable String context;
         private final @Nullable CoterieException failure;
+        private final boolean resent;
 
         Result(
                 Item item,
                 List<byte[]> values,
                 @Nullable String context,
                 @Nullable CoterieException failure) {
+            this(item, values, context, failure, false);
+        }
+
+        private Result(
+                Item item,
+                List<byte[]> values,
+                @Nullable String context,
+                @Nullable CoterieException failure,
+                boolean resent) {
             this.item = item;
             this.values = values;
             this.context = context;
             this.failure = failure;
+            this.resent = resent;
+        }
+
+        /** A failure does not undo the earlier attempt, whose outcome is unknown. */
+        Result afterResend() {
+            return failure == null
+                    ? new Result(item, values, context, null, true)
+                    : new Result(item, values, context, failure.asUnknown());
+        }
+
+        /** Whether this write succeeded after it was {@linkplain Tracked#resent resent}. */
+        public boolean resent() {
+            return resent;
         }
 
         /** The key of the request. */

@@ -149,14 +149,9 @@ final class BatchSender {
         return List.of();
     }
 
-    /** A write's failure does not undo an earlier attempt whose outcome is unknown. */
     private void store(int i, Result result, boolean wasPartResent) {
-        CoterieException failure = result.failure().orElse(null);
-        Item item = items.get(i);
-        results[i] =
-                failure != null && !item.isRead() && (wasPartResent || isUnknown(i))
-                        ? new Result(item, List.of(), null, failure.asUnknown())
-                        : result;
+        boolean wasResent = !items.get(i).isRead() && (wasPartResent || isUnknown(i));
+        results[i] = wasResent ? result.afterResend() : result;
     }
 
     private boolean isUnknown(int i) {

@@ -5,6 +5,7 @@ import static coterie.client.BlockingCoterie.await;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -56,6 +57,13 @@ public final class BlockingBucket<T> {
     /** See {@link Bucket#add(String, Object)}. */
     public Versioned<T> add(String key, T value) {
         return await(bucket.add(key, value));
+    }
+
+    /** See {@link Bucket#tracked}. */
+    public <R> Tracked<R> tracked(Function<BlockingBucket<T>, R> writes) {
+        return await(
+                bucket.tracked(
+                        view -> CompletableFuture.completedFuture(writes.apply(view.blocking()))));
     }
 
     /** See {@link Bucket#deleteByPrefix(String)}. */

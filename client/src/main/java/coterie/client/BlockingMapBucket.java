@@ -4,6 +4,7 @@ import static coterie.client.BlockingCoterie.await;
 
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -37,6 +38,15 @@ public final class BlockingMapBucket {
     /** See {@link MapBucket#update}. */
     public void update(String key, Consumer<MapChanges> changes) {
         await(maps.update(key, changes));
+    }
+
+    /** See {@link Bucket#tracked}. */
+    public Tracked<Void> tracked(Consumer<BlockingMapBucket> writes) {
+        return await(
+                maps.tracked(view -> {
+                    writes.accept(view.blocking());
+                    return CompletableFuture.<Void>completedFuture(null);
+                }));
     }
 
     /** See {@link MapBucket#delete}. */

@@ -65,6 +65,24 @@ public final class Bucket<T> {
         return new Bucket<>(client, name, codec, merge, newExpiry);
     }
 
+    Bucket<T> withClient(Coterie view) {
+        return new Bucket<>(view, name, codec, merge, expiry);
+    }
+
+    /**
+     * Runs writes on the view that the function gets, and adds to their result whether one was
+     * resent after an unknown outcome. {@link Options#withoutResends} prevents that.
+     *
+     * <pre>{@code
+     * boolean resent = notes.tracked(view -> view.overwrite("a", "text")).join().resent();
+     * }</pre>
+     */
+    public <R> CompletableFuture<Tracked<R>> tracked(
+            Function<Bucket<T>, CompletableFuture<R>> writes) {
+        return Tracked.of(
+                listener -> writes.apply(withClient(client.reportingResendsTo(listener))));
+    }
+
     WriteExpiry expiry() {
         return expiry;
     }

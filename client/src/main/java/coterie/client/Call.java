@@ -71,6 +71,7 @@ final class Call {
     private final HttpRequest.Builder httpRequest;
     private final Duration timeout;
     private final Plan plan;
+    private final Resends resends;
     private final boolean isRead;
     private final boolean isQueued;
     private final boolean isKeyRead;
@@ -90,7 +91,12 @@ final class Call {
     private boolean mayHaveApplied;
     private boolean isFinished;
 
-    Call(RequestDispatcher dispatcher, Request request, Duration timeout, Plan plan) {
+    Call(
+            RequestDispatcher dispatcher,
+            Request request,
+            Duration timeout,
+            Plan plan,
+            Resends resends) {
         this.dispatcher = dispatcher;
         this.transport = dispatcher.transport;
         this.nodes = dispatcher.nodes;
@@ -99,6 +105,8 @@ final class Call {
         this.timeout = timeout;
         this.plan = plan;
         this.isRead = request.isRead() || plan.modes().contains(Mode.READ_ONLY);
+        this.resends =
+                !isRead && request.target().startsWith("/v1/kv/") ? resends : Resends.DEFAULT;
         this.isQueued = !plan.modes().contains(Mode.UNQUEUED);
         this.isKeyRead =
                 isRead
@@ -208,8 +216,15 @@ final class Call {
             retryIn(Duration.ofNanos(waitNanos).plusMillis(1));
             return false;
         }
-        tried.add(node);
+        countAttempt(node);
         return true;
+    }
+
+    private void countAttempt(Endpoint node) {
+        tried.add(node);
+        if (mayHaveApplied || isHedged) {
+            resends.listener().run();
+        }
     }
 
     private long waitNanos(Endpoint node) {
@@ -245,12 +260,13 @@ final class Call {
     /** Once a frozen node has a write that is not idempotent, it cannot go to another node. */
     private synchronized boolean needsProbe(Endpoint node) {
         return tried.size() <= dispatcher.probedAttempts
-                && !isIdempotent()
+                && !isAlwaysResent()
                 && !node.hasRespondedWithin(Endpoint.PROBE_INTERVAL);
     }
 
-    private boolean isIdempotent() {
-        return isRead || request.isIdempotent() || plan.modes().contains(Mode.IDEMPOTENT);
+    private boolean isAlwaysResent() {
+        return resends.areAllowed()
+                && (isRead || request.isIdempotent() || plan.modes().contains(Mode.IDEMPOTENT));
     }
 
     private HttpResponse<InputStream> exchange(Endpoint node) throws IOException, TimeoutException {
@@ -315,7 +331,7 @@ final class Call {
                         ? mayResend(Mode.UNQUEUED).getNow(false)
                         : (node.isSick() || !other.isSick()) && dispatcher.hedges.tryHedge())) {
             isHedged = true;
-            tried.add(other);
+            countAttempt(other);
             enqueue(() -> sendTo(other), isQueued && !isFrozen);
         }
     }
@@ -323,7 +339,7 @@ final class Call {
     private CompletableFuture<Boolean> mayResend(Mode mode) {
         if (mayResend == null || mayResend.isCompletedExceptionally()) {
             mayResend =
-                    isIdempotent()
+                    isAlwaysResent()
                             ? CompletableFuture.completedFuture(true)
                             : plan.mayResend().apply(mode);
         }

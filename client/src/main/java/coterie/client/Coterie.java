@@ -43,8 +43,14 @@ public final class Coterie implements AutoCloseable {
     private final RequestDispatcher dispatcher;
     private final Map<String, String> headers;
     private final Duration timeout;
+    private final Resends resends;
 
-    private Coterie(RequestDispatcher dispatcher, Map<String, String> headers, Duration timeout) {
+    private Coterie(
+            RequestDispatcher dispatcher,
+            Map<String, String> headers,
+            Duration timeout,
+            Resends resends) {
+        this.resends = resends;
         this.timeout = timeout;
         this.dispatcher = dispatcher;
         this.headers = headers;
@@ -212,13 +218,14 @@ public final class Coterie implements AutoCloseable {
             return new Coterie(
                     new RequestDispatcher(urls, transport, routing, attempts, probesBeforeWrites),
                     headers,
-                    timeout);
+                    timeout,
+                    Resends.DEFAULT);
         }
     }
 
     /** Returns a view of this client whose requests have these options. */
     public Coterie with(Options options) {
-        Coterie view = this;
+        Coterie view = options.allowsResends() ? this : withoutResends();
         for (Map.Entry<String, String> header : options.headers().entrySet()) {
             view = view.with(header.getKey(), header.getValue());
         }
@@ -232,13 +239,21 @@ public final class Coterie implements AutoCloseable {
     public Coterie with(String header, String value) {
         Map<String, String> updated = copyOfHeaders();
         updated.put(header, value);
-        return new Coterie(dispatcher, updated, timeout);
+        return new Coterie(dispatcher, updated, timeout, resends);
+    }
+
+    Coterie withoutResends() {
+        return new Coterie(dispatcher, headers, timeout, resends.forbidden());
+    }
+
+    Coterie reportingResendsTo(Runnable listener) {
+        return new Coterie(dispatcher, headers, timeout, resends.reportedTo(listener));
     }
 
     Coterie withoutHeaders(List<String> names) {
         Map<String, String> remaining = copyOfHeaders();
         names.forEach(remaining::remove);
-        return new Coterie(dispatcher, remaining, timeout);
+        return new Coterie(dispatcher, remaining, timeout, resends);
     }
 
     private Map<String, String> copyOfHeaders() {
@@ -274,7 +289,7 @@ public final class Coterie implements AutoCloseable {
      * attempt}.
      */
     public Coterie withTimeout(Duration time) {
-        return new Coterie(dispatcher, headers, time);
+        return new Coterie(dispatcher, headers, time, resends);
     }
 
     Duration timeout() {
@@ -295,7 +310,7 @@ public final class Coterie implements AutoCloseable {
      * addresses from {@code /v1/cluster}.
      */
     public Coterie at(String... addresses) {
-        return new Coterie(dispatcher.withAddresses(addresses), headers, timeout);
+        return new Coterie(dispatcher.withAddresses(addresses), headers, timeout, resends);
     }
 
     /**
@@ -404,7 +419,7 @@ public final class Coterie implements AutoCloseable {
     }
 
     CompletableFuture<Response> send(Request request, Call.Plan plan) {
-        return dispatcher.send(request.withDefaults(headers), timeout, plan);
+        return dispatcher.send(request.withDefaults(headers), timeout, plan, resends);
     }
 
     boolean resendsWrites() {
@@ -417,7 +432,7 @@ public final class Coterie implements AutoCloseable {
      */
     CompletableFuture<Boolean> mayResendTo(String bucket, RequestDispatcher.Mode mode) {
         Request read = Request.of("GET", "/v1/buckets/" + Request.escape(bucket));
-        return resendsWrites()
+        return resendsWrites() && resends.areAllowed()
                 ? send(read, mode)
                         .thenApply(response ->
                                 response.successful()

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,6 +88,15 @@ public final class MapBucket {
                         MapChanges.of(changes)
                                 .addTo(bucket.expiry().addTo(bucket.request("POST", key))))
                 .thenAccept(Response::successful);
+    }
+
+    /** See {@link Bucket#tracked}. */
+    public <R> CompletableFuture<Tracked<R>> tracked(
+            Function<MapBucket, CompletableFuture<R>> writes) {
+        return Tracked.of(listener -> {
+            Coterie view = client.reportingResendsTo(listener);
+            return writes.apply(new MapBucket(view, bucket.withClient(view)));
+        });
     }
 
     /** See {@link Bucket#delete}. */

@@ -17,7 +17,7 @@ import java.util.Map;
 public final class Options {
 
     /** Sets nothing. */
-    public static final Options DEFAULT = new Options(Map.of());
+    public static final Options DEFAULT = new Options(Map.of(), true);
 
     static final String TIMEOUT_HEADER = "Coterie-Timeout-Ms";
 
@@ -25,9 +25,11 @@ public final class Options {
     private static final int MAX_TIMEOUT_MILLIS = 60_000;
 
     private final Map<String, String> headers;
+    private final boolean allowsResends;
 
-    private Options(Map<String, String> headers) {
+    private Options(Map<String, String> headers, boolean allowsResends) {
         this.headers = headers;
+        this.allowsResends = allowsResends;
     }
 
     /** Sets the number of replicas of each key, from 1 to 9. */
@@ -92,6 +94,14 @@ public final class Options {
         return with(TIMEOUT_HEADER, Long.toString(time.toMillis()));
     }
 
+    /**
+     * Never resends a write of an ordinary key or a map after an unknown outcome. It fails instead,
+     * with {@link CoterieException#mayHaveApplied}. A write that changed nothing is still retried.
+     */
+    public Options withoutResends() {
+        return new Options(headers, false);
+    }
+
     private static String formatReplicaCount(String name, int replicas) {
         if (replicas < 1 || replicas > MAX_REPLICAS) {
             throw new IllegalArgumentException(
@@ -103,15 +113,19 @@ public final class Options {
     private Options with(String header, String value) {
         Map<String, String> updated = new LinkedHashMap<>(headers);
         updated.put(header, value);
-        return new Options(updated);
+        return new Options(updated, allowsResends);
     }
 
     Map<String, String> headers() {
         return headers;
     }
 
+    boolean allowsResends() {
+        return allowsResends;
+    }
+
     @Override
     public String toString() {
-        return headers.toString();
+        return headers + (allowsResends ? "" : " without resends");
     }
 }

@@ -60,7 +60,8 @@ final class RequestDispatcher {
                                 send(
                                         request,
                                         DISCOVERY_TIMEOUT,
-                                        Call.Plan.of(request, Mode.UNQUEUED)));
+                                        Call.Plan.of(request, Mode.UNQUEUED),
+                                        Resends.DEFAULT));
     }
 
     static void checkUrls(List<String> urls) {
@@ -91,8 +92,10 @@ final class RequestDispatcher {
     /**
      * @throws IllegalArgumentException if HTTP cannot carry the request's target or a header
      */
-    CompletableFuture<Response> send(Request request, Duration timeout, Call.Plan plan) {
-        CompletableFuture<Response> result = new Call(this, request, timeout, plan).start();
+    CompletableFuture<Response> send(
+            Request request, Duration timeout, Call.Plan plan, Resends resends) {
+        CompletableFuture<Response> result =
+                new Call(this, request, timeout, plan, resends).start();
         if (nodes.routing().isDirect()) {
             var unused = result.thenAccept(response -> discovery.onResponse(request, response));
         }
