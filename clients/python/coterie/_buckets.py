@@ -155,13 +155,21 @@ class _Keys(ABC, Generic[T]):
         properties = self._transport.send(Request("GET", "/v1/buckets/" + _escape(self.name), {})).json()
         return bool(properties["conflict"] == "siblings")
 
-    def _replace_all(self, write: Request) -> httpx.Response | None:
-        """Reads the context first, because only a write with a context can be resent."""
+    def _read_before_write(self, target: str, headers: dict[str, str]) -> httpx.Response | None:
+        """Returns None unless R primaries responded. The node then does the read, and the write is not resent."""
         try:
-            read = self._transport.send(Request("HEAD", write.target, self._headers))
+            read = self._transport.send(Request("HEAD", target, headers))
         except CoterieError as error:
             if not error.status:
                 raise
+            return None
+        primaries = sum("(" not in node for node in read.headers.get("Coterie-Replicas", "").split(","))
+        return read if primaries >= int(read.headers.get("Coterie-Quorum-Met", "0").split("/")[-1]) else None
+
+    def _replace_all(self, write: Request) -> httpx.Response | None:
+        """Reads the context first, because only a write with a context can be resent."""
+        read = self._read_before_write(write.target, self._headers)
+        if read is None:
             response: httpx.Response | None = self._send(write, {OVERWRITE: "true"}, False)
         else:
             try:
@@ -310,18 +318,22 @@ class MapBucket(_Keys[MapValue]):
         changes = dict(
             increment=increment, add=add, remove=remove, assign=assign, enable=enable, disable=disable, clear=clear
         )
+        resend = bool(once)
         if once and not seen and (remove or disable or clear):
             # Without a context, an attempt that a frozen node runs late would remove newer additions.
-            read = self._request("HEAD", key, {})
-            read.headers.pop("Coterie-R", None)
-            if context := self._version(self._transport.send(read)):
+            head = self._request("HEAD", key, {})
+            head.headers.pop("Coterie-R", None)
+            read = self._read_before_write(head.target, head.headers)
+            if read is None:
+                resend = False
+            elif context := self._version(read):
                 headers[CONTEXT] = context
             else:
                 changes.update(remove=None, disable=None, clear=None)
                 if not any(changes.values()):
                     return
         body = JSON.encode({name: change for name, change in changes.items() if change})
-        self._send(self._request("POST", key, {}, body), headers, bool(once))
+        self._send(self._request("POST", key, {}, body), headers, resend)
 
     def _decode(self, sibling: Sibling) -> MapValue:
         if not sibling.is_map:

@@ -209,22 +209,29 @@ abstract class Keys<T> {
     return json<{ conflict: string }>().decode(reply.body).conflict === "siblings";
   }
 
+  /** Returns nothing unless R primaries responded. The node then does the read, and the write is not resent. */
+  protected async readBeforeWrite(target: string, headers: HeaderFields): Promise<Reply | undefined> {
+    try {
+      const read = await this.transport.send({ method: "HEAD", target, headers });
+      const primaries = (read.headers.get("Coterie-Replicas") ?? "").split(",").filter((node) => !node.includes("("));
+      return primaries.length < Number(read.headers.get("Coterie-Quorum-Met")?.split("/")[1]) ? undefined : read;
+    } catch (error) {
+      if (error instanceof CoterieError && error.status) return undefined;
+      throw error;
+    }
+  }
+
   /** Reads the context first, because only a write with a context can be resent. */
   protected async replaceAll(write: Request): Promise<Reply | undefined> {
-    let read: Reply | undefined;
-    let reply: Reply | undefined;
-    let wasIgnored = false;
+    const read = await this.readBeforeWrite(write.target, this.headers);
     try {
-      read = await this.transport.send({ method: "HEAD", target: write.target, headers: this.headers });
-      reply = await this.replace(write, this.version(read));
+      if (read) return await this.replace(write, this.version(read));
     } catch (error) {
-      // The node's own overwrite needs no read quorum, and cannot reach the sibling limit.
-      if (!(error instanceof (read ? ConflictError : CoterieError)) || !error.status || error.mayHaveApplied)
-        throw error;
-      reply = await this.send(write, { [OVERWRITE]: "true" }, false);
-      wasIgnored = reply.headers.has("Coterie-Ignored");
+      // Concurrent overwrites can reach the sibling limit, which the node's own overwrite cannot.
+      if (!(error instanceof ConflictError) || error.mayHaveApplied) throw error;
     }
-    if (wasIgnored || reply?.headers.has("Coterie-Partial")) {
+    const reply = await this.send(write, { [OVERWRITE]: "true" }, false);
+    if (reply.headers.has("Coterie-Ignored") || reply.headers.has("Coterie-Partial")) {
       throw new CoterieError("partial", "the write was stored, but earlier values may remain", 204, true);
     }
     return reply;
@@ -342,18 +349,21 @@ export class MapBucket extends Keys<MapValue> {
       if (!seen.version) throw new TypeError(`'${seen.key}' had no value, so there is nothing to remove`);
       headers[CONTEXT] = seen.version;
     }
+    let resend = once !== false;
     let body = json().encode(changes);
     const { remove, disable, clear, ...others } = changes;
     if (once && !seen && (remove || disable || clear)) {
       // Without a context, an attempt that a frozen node runs late would remove newer additions.
-      const read = this.request("HEAD", key);
-      const { "Coterie-R": _, ...atBucketsR } = read.headers;
-      const context = this.version(await this.transport.send({ ...read, headers: atBucketsR }));
-      if (context) headers[CONTEXT] = context;
+      const head = this.request("HEAD", key);
+      const { "Coterie-R": _, ...atBucketsR } = head.headers;
+      const read = await this.readBeforeWrite(head.target, atBucketsR);
+      const context = read && this.version(read);
+      if (!read) resend = false;
+      else if (context) headers[CONTEXT] = context;
       else if (Object.values(others).some(Boolean)) body = json().encode(others);
       else return;
     }
-    await this.send(this.request("POST", key, {}, body), headers, once !== false);
+    await this.send(this.request("POST", key, {}, body), headers, resend);
   }
 
   protected decode(sibling: Sibling): MapValue {

@@ -20,7 +20,7 @@ public final class Bucket<T> {
 
     static final String OVERWRITE_HEADER = "Coterie-Overwrite";
 
-    private static final String CONTEXT_HEADER = "Coterie-Context";
+    static final String CONTEXT_HEADER = "Coterie-Context";
 
     private final Coterie client;
     private final String name;
@@ -179,7 +179,7 @@ public final class Bucket<T> {
 
     /**
      * Replaces the values that a read would return. A concurrent write may remain as a sibling. It
-     * fails with the code {@code partial} if the value was stored, but too few replicas were read.
+     * fails with the code {@code partial} if the value was stored, but too few primaries were read.
      */
     public CompletableFuture<Versioned<T>> overwrite(String key, T value) {
         return replaceAll(
@@ -199,15 +199,15 @@ public final class Bucket<T> {
                         new Versioned<>(
                                 key,
                                 Optional.empty(),
-                                response.status() == 404 && isFromCoordinator(response)
+                                response.isMissingKey()
                                         ? null
                                         : requireAllReplaced(response.successful())));
     }
 
     /**
      * Reads the context first, so that the write can be resent. If the node did that read, an
-     * attempt that it ran late would replace newer values. The node still does it if this read
-     * fails, because a write needs only W.
+     * attempt that it ran late would replace newer values. The node still does it if this read is
+     * incomplete, because a write needs only W, and reports whether the result is partial.
      */
     private CompletableFuture<Response> replaceAll(Request write) {
         Request blind = write.with(OVERWRITE_HEADER, "true");
@@ -216,6 +216,9 @@ public final class Bucket<T> {
         }
         return client.send(Request.of("HEAD", write.target()))
                 .thenCompose(read -> {
+                    if (!read.isCompleteRead()) {
+                        return client.send(blind);
+                    }
                     String context = read.header(CONTEXT_HEADER);
                     if (context != null) {
                         // Many concurrent overwrites can reach the sibling limit,
@@ -227,18 +230,10 @@ public final class Bucket<T> {
                                                 ? client.send(blind)
                                                 : CompletableFuture.completedFuture(response));
                     }
-                    if (read.status() != 404 || !isFromCoordinator(read)) {
-                        return client.send(blind);
-                    }
                     return write.method().equals("DELETE")
                             ? CompletableFuture.completedFuture(read)
                             : sendRepeatable(write.with(OVERWRITE_HEADER, "false"));
                 });
-    }
-
-    /** Tells a missing key from a proxy's 404, which the body cannot do for a HEAD request. */
-    private static boolean isFromCoordinator(Response response) {
-        return response.header("Coterie-Coordinator") != null;
     }
 
     /**

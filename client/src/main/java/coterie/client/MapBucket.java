@@ -2,6 +2,7 @@ package coterie.client;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -84,9 +85,26 @@ public final class MapBucket {
      * }</pre>
      */
     public CompletableFuture<Void> update(String key, Consumer<MapChanges> changes) {
-        return client.send(
-                        MapChanges.of(changes)
-                                .addTo(bucket.expiry().addTo(bucket.request("POST", key))))
+        MapChanges update = MapChanges.of(changes);
+        if (!update.needsContext()) {
+            return send(client, key, update);
+        }
+        // Like the node's own read, this one uses the bucket's R.
+        return client.withoutHeaders(List.of("Coterie-R"))
+                .send(bucket.request("HEAD", key))
+                .thenCompose(read -> {
+                    if (!read.isCompleteRead()) {
+                        return send(client.withoutResends(), key, update);
+                    }
+                    update.limitRemovalsTo(read.header(Bucket.CONTEXT_HEADER));
+                    return update.isEmpty()
+                            ? CompletableFuture.completedFuture(null)
+                            : send(client, key, update);
+                });
+    }
+
+    private CompletableFuture<Void> send(Coterie view, String key, MapChanges update) {
+        return view.send(update.addTo(bucket.expiry().addTo(bucket.request("POST", key))))
                 .thenAccept(Response::successful);
     }
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.RawValue;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * regardless of the order of the calls. Not thread-safe.
  */
 public final class MapChanges {
+
+    private static final List<String> REMOVALS = List.of("remove", "disable", "clear");
 
     private final ObjectNode json = DocumentCodec.JSON.createObjectNode();
     private @Nullable String requestId;
@@ -85,8 +88,9 @@ public final class MapChanges {
 
     /**
      * Makes the increments idempotent, so that the client retries the update after an unknown
-     * outcome. A key supports about 100 such updates per second. Give removals {@link #seen} too,
-     * or a late attempt may remove newer additions.
+     * outcome. A key supports about 100 such updates per second. Outside a batch, the client reads
+     * the context for removals that lack {@link #seen}. Other changes {@linkplain Tracked#resent
+     * may apply twice}.
      */
     public MapChanges once() {
         return once(UUID.randomUUID().toString());
@@ -98,6 +102,23 @@ public final class MapChanges {
     public MapChanges once(String id) {
         requestId = id;
         return this;
+    }
+
+    /** Without a context, a late attempt of a resent removal would remove newer additions. */
+    boolean needsContext() {
+        return requestId != null && context == null && REMOVALS.stream().anyMatch(json::has);
+    }
+
+    /** A read without a context has found nothing to remove. */
+    void limitRemovalsTo(@Nullable String readContext) {
+        context = readContext;
+        if (readContext == null) {
+            json.remove(REMOVALS);
+        }
+    }
+
+    boolean isEmpty() {
+        return json.isEmpty();
     }
 
     private MapChanges append(ObjectNode parent, String name, String... strings) {

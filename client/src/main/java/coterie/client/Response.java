@@ -13,6 +13,7 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A node's HTTP response. Not thread-safe. */
@@ -147,6 +148,27 @@ public final class Response {
     /** Whether this is a 404 from Coterie itself, and not from a proxy. */
     boolean isAbsent() {
         return status() == 404 && problem().code().equals("not-found");
+    }
+
+    /**
+     * Whether this read of a key, which may be missing, met R without fallbacks. They do not know
+     * what the primaries hold.
+     */
+    boolean isCompleteRead() {
+        if (status() > 300 && !isMissingKey()) {
+            return false;
+        }
+        String replicas = header("Coterie-Replicas");
+        String met = header("Coterie-Quorum-Met");
+        return replicas == null
+                || met == null
+                || Stream.of(replicas.split(",", -1)).filter(node -> !node.contains("(")).count()
+                        >= Integer.parseInt(met.substring(met.indexOf('/') + 1));
+    }
+
+    /** Like {@link #isAbsent}, for the response to a HEAD request, which has no body. */
+    boolean isMissingKey() {
+        return status() == 404 && header("Coterie-Coordinator") != null;
     }
 
     boolean wasRequestedWith(String header, String value) {

@@ -5,10 +5,11 @@ import coterie.client.Coterie;
 import java.util.Set;
 
 /**
- * The shopping cart of the Dynamo paper: it accepts changes during failures, and loses none.
+ * The shopping cart of the Dynamo paper: it accepts changes during failures, and loses no addition.
  *
  * <p>The paper merges divergent carts by their union, so removed items can return. Here a cart is a
- * set in a Coterie map, which merges removals too.
+ * set in a Coterie map, which merges removals too. An item can return only if its addition was
+ * resent, and both attempts took effect.
  */
 public final class Carts {
 
@@ -25,11 +26,7 @@ public final class Carts {
 
     /** If the same item is added concurrently, it stays in the cart. */
     public void remove(String customer, String item) {
-        var read = carts.getVersioned(customer);
-        if (read.value().isPresent()) {
-            // With seen(), a resent removal cannot undo a later addition.
-            carts.update(customer, cart -> cart.remove("items", item).seen(read).once());
-        }
+        carts.update(customer, cart -> cart.remove("items", item).once());
     }
 
     public Set<String> items(String customer) {
