@@ -28,7 +28,7 @@ class Driver:
 
     def use(self, name: str, settings: dict[str, Any]) -> None:
         self.expires = timedelta(seconds=int(settings.pop("ttl"))) if "ttl" in settings else None
-        options = Options(**settings)
+        options = Options(resend=settings.pop("resend", "") != "false", **settings)
         self.lists: Bucket[list[str]] = self.client.bucket(name, lambda a, b: sorted({*a, *b}), options=options)
         self.texts = self.client.bucket(name, lambda a, b: "|".join(sorted([a, b])), codec=TEXT)
         self.strong: StrongBucket[list[str]] = self.client.strong_bucket(name)
@@ -71,6 +71,12 @@ class Driver:
                 self.maps.update(key, assign={"title": "Home"}, enable=["a", "b"])
             case "map-trim":
                 self.maps.update(key, clear=["n"], disable=["a"], seen=self.maps.get(key))
+            case "map-swap":
+                self.maps.update(key, disable=["a"], enable=["c"], once=True)
+            case "tracked-add":
+                return str(self.lists.tracked(lambda view: view.add(key, items)).resent).lower()
+            case "tracked-count":
+                return str(self.maps.tracked(lambda m: m.update(key, increment={"n": 1}, once=True)).resent).lower()
             case "map":
                 value = self.maps.get(key).value or MapValue()
                 return " ".join([str(value.counters.get("n", 0)), *value.registers.values(), *value.flags])

@@ -24,7 +24,11 @@ async function run(verb = "", key = "", ...words: string[]): Promise<unknown> {
     return;
   }
   if (verb === "use") {
-    [name, options, expiry] = [key, settings, ttl ? { ttl: `${ttl}s` } : {}];
+    [name, options, expiry] = [
+      key,
+      { ...settings, resend: settings.resend ? false : undefined },
+      ttl ? { ttl: `${ttl}s` } : {},
+    ];
     return;
   }
   const lists = client.bucket<string[]>(name, (a, b) => [...new Set([...a, ...b])], options);
@@ -63,6 +67,12 @@ async function run(verb = "", key = "", ...words: string[]): Promise<unknown> {
       return maps.update(key, { assign: { title: "Home" }, enable: ["a", "b"] });
     case "map-trim":
       return maps.update(key, { clear: ["n"], disable: ["a"] }, { seen: await maps.get(key) });
+    case "map-swap":
+      return maps.update(key, { disable: ["a"], enable: ["c"] }, { once: true });
+    case "tracked-add":
+      return `${(await lists.tracked((view) => view.add(key, words))).resent}`;
+    case "tracked-count":
+      return `${(await maps.tracked((view) => view.update(key, { increment: { n: 1 } }, { once: true }))).resent}`;
     case "map": {
       const { value } = await maps.get(key);
       return value ? [value.counters.n ?? 0, ...Object.values(value.registers), ...value.flags].join(" ") : "0";

@@ -98,6 +98,18 @@ class NodeChoiceTest {
     }
 
     @Test
+    void anyResponseRevealsAnUnhealthyNode() {
+        connect(both());
+        writeUntil(() -> second.count("PUT") > 0);
+        first.headers.put("Coterie-Health", "cut-off");
+        for (int i = 0; i < 10; i++) {
+            client.maps("b").update("k", map -> map.increment("n", 1)).join();
+        }
+        // A probe that was in flight may hide the first report.
+        assertThat(first.count("POST")).isLessThanOrEqualTo(2);
+    }
+
+    @Test
     void theClientStaysInTheRegionOfItsFirstUrlEvenIfThatFails() {
         second.headers.put("Coterie-Region", "east");
         connect(both().attempts(2));

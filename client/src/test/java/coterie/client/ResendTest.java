@@ -1,6 +1,7 @@
 package coterie.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -64,6 +65,42 @@ class ResendTest {
         assertThat(node.received)
                 .noneMatch(
                         request -> "true".equals(request.headers().getFirst("Coterie-Overwrite")));
+    }
+
+    @Test
+    void resultsSayWhetherAWriteWasResent() {
+        node.documents.put("/v1/batch", "{'status':204}");
+        Batch batch = client.batch().add(bucket, "k", "v");
+        dropFirstWrite();
+        assertThat(batch.send().join()).allMatch(Batch.Result::resent);
+        assertThat(batch.send().join()).noneMatch(Batch.Result::resent);
+        dropFirstWrite();
+        assertThat(bucket.blocking().tracked(view -> view.delete("k")).resent()).isTrue();
+        assertThat(bucket.blocking().tracked(view -> view.delete("k")).resent()).isFalse();
+    }
+
+    @Test
+    void withoutResendsAnUnknownOutcomeIsAFailure() {
+        Coterie view = client.with(Options.DEFAULT.withoutResends().w(2));
+        dropFirstWrite();
+        assertThat(view.batch().add(bucket, "k", "v").send().join().get(0).failure()).isPresent();
+        dropFirstWrite();
+        assertThatThrownBy(view.maps("b").update("k", map -> map.enable("a").once())::join)
+                .hasMessageContaining("unreachable");
+        assertThat(node.count("POST")).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'n1,n2', seen", "'n1,n4(for n2)',"})
+    void deletesAndRemovalsUseOnlyAContextFromEnoughPrimaries(String replicas, String context) {
+        node.headers.put("Coterie-Replicas", replicas);
+        node.headers.put("Coterie-Quorum-Met", "2/2");
+        bucket.delete("k").join();
+        client.maps("b").update("k", map -> map.remove("items", "tea").once()).join();
+        assertThat(node.received)
+                .filteredOn(request -> !request.line().startsWith("HEAD"))
+                .extracting(request -> request.headers().getFirst("Coterie-Context"))
+                .containsExactly(context, context);
     }
 
     @Test

@@ -82,6 +82,7 @@ class RetriesTest {
     @ParameterizedTest
     @CsvSource({
         "write, 429 overloaded, 2, done",
+        "write, 507 insufficient-storage, 2, done",
         "write, 503 not-ready, 2, done",
         "write, 503 quorum-not-met not-applied, 2, done",
         "write, 503 quorum-not-met unknown, 1, unknown",

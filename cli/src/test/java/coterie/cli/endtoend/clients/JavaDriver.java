@@ -118,6 +118,7 @@ final class JavaDriver implements AutoCloseable {
                         case "r" -> options.r(Integer.parseInt(setting.getValue()));
                         case "w" -> options.w(Integer.parseInt(setting.getValue()));
                         case "session" -> options.session();
+                        case "resend" -> options.withoutResends();
                         default -> options;
                     };
         }
@@ -174,21 +175,17 @@ final class JavaDriver implements AutoCloseable {
                 Versioned<MapValue> read = maps.getVersioned(key).join();
                 yield maps.update(key, map -> map.clear("n").disable("a").seen(read)).join();
             }
+            case "map-swap" -> maps.update(key, map -> map.disable("a").enable("c").once()).join();
+            case "tracked-add" -> lists.tracked(view -> view.add(key, words)).join().resent();
+            case "tracked-count" ->
+                    maps.blocking()
+                            .tracked(view -> view.update(key, map -> map.increment("n", 1).once()))
+                            .resent();
             case "map" -> fields(maps.get(key).join());
             case "cart-add" ->
                     carts.update(key, cart -> cart.add("items", words.getFirst()).once()).join();
-            case "cart-remove" -> {
-                Versioned<MapValue> read = carts.getVersioned(key).join();
-                yield read.value().isEmpty()
-                        ? null
-                        : carts.update(
-                                        key,
-                                        cart ->
-                                                cart.remove("items", words.getFirst())
-                                                        .seen(read)
-                                                        .once())
-                                .join();
-            }
+            case "cart-remove" ->
+                    carts.update(key, cart -> cart.remove("items", words.getFirst()).once()).join();
             case "cart" -> sorted(carts.get(key).join().set("items"));
             default -> throw new IllegalArgumentException(verb);
         };
@@ -201,7 +198,7 @@ final class JavaDriver implements AutoCloseable {
 
     private static String fields(MapValue map) {
         String title = map.register("title", String.class).orElse("");
-        return (map.counter("n") + " " + title + " " + sorted(map.flags())).strip();
+        return (map.counter("n") + " " + title + " " + sorted(map.flags())).replace("  ", " ").strip();
     }
 
     static String sorted(Collection<String> words) {

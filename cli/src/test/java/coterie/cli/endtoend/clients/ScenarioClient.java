@@ -58,6 +58,10 @@ final class ScenarioClient implements AutoCloseable {
                     case "mock" -> mock(words.subList(1, words.size()));
                     case "sent" -> mocks.getLast().sent();
                     case "used" -> mocks.getLast().used();
+                    case "last" -> mocks.getLast().last();
+                    case "health" -> mocks.getLast().setHealth(words.get(1), words.get(2));
+                    case "avoid" -> avoid(words.get(1), sides[0].split(" ", 3)[2]);
+                    case "reach" -> reach(words.get(1), sides[0].split(" ", 3)[2]);
                     default -> driver.run(sides[0]);
                 };
         assertThat(result)
@@ -89,6 +93,24 @@ final class ScenarioClient implements AutoCloseable {
         for (String step : steps.split("; ", -1)) {
             check(step);
         }
+    }
+
+    /** One response reveals the node's health, and a probe that was in flight may hide it once. */
+    private String avoid(String node, String step) throws Exception {
+        int before = mocks.getLast().requestsTo(node);
+        for (int round = 0; round < ROUNDS; round++) {
+            check(step);
+        }
+        int requests = mocks.getLast().requestsTo(node) - before;
+        return requests <= 2 ? "ok" : requests + " requests";
+    }
+
+    private String reach(String node, String step) throws Exception {
+        int before = mocks.getLast().requestsTo(node);
+        while (mocks.getLast().requestsTo(node) == before) {
+            check(step);
+        }
+        return "ok";
     }
 
     private String store(String[] words) {

@@ -8,6 +8,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -25,9 +26,11 @@ final class ScriptedNodes implements AutoCloseable {
     private final Map<String, HttpServer> servers = new HashMap<>();
     private final Deque<String> script;
     private final List<String> requests = new ArrayList<>();
-    private final Set<String> used = new TreeSet<>();
+    private final List<String> used = new ArrayList<>();
+    private final Map<String, String> health = new HashMap<>();
     private final Set<String> frozen = new HashSet<>();
     private final Map<String, Long> retryAtNanos = new HashMap<>();
+    private String last = "";
 
     ScriptedNodes(List<String> responses) throws IOException {
         script = new ArrayDeque<>(responses);
@@ -52,13 +55,30 @@ final class ScriptedNodes implements AutoCloseable {
     }
 
     synchronized String used() {
-        return String.join(" ", used);
+        return String.join(" ", new TreeSet<>(used));
+    }
+
+    synchronized int requestsTo(String node) {
+        return Collections.frequency(used, node);
+    }
+
+    synchronized String last() {
+        return last;
+    }
+
+    synchronized String setHealth(String node, String state) {
+        health.put(node, state);
+        return "ok";
     }
 
     private synchronized void handle(String node, HttpExchange exchange) throws IOException {
         String path = exchange.getRequestURI().getPath();
         if (frozen.contains(node)) {
             return;
+        }
+        String state = health.getOrDefault(node, "healthy");
+        if (!state.equals("healthy") || path.equals("/health/ready")) {
+            exchange.getResponseHeaders().set("Coterie-Health", state);
         }
         if (path.equals("/health/ready")) {
             exchange.getResponseHeaders().set("Coterie-Region", node.equals("C") ? "west" : "east");
@@ -71,6 +91,8 @@ final class ScriptedNodes implements AutoCloseable {
             problem(exchange, 400, "too-early", "not-applied");
         } else {
             used.add(node);
+            boolean hasContext = exchange.getRequestHeaders().containsKey("Coterie-Context");
+            last = exchange.getRequestMethod() + (hasContext ? " context" : "");
             requests.add(
                     path
                             + exchange.getRequestHeaders().get("Coterie-Request-Id")
@@ -84,6 +106,13 @@ final class ScriptedNodes implements AutoCloseable {
     private void play(String response, String node, HttpExchange exchange) throws IOException {
         switch (response) {
             case "ok" -> respond(exchange, 200, "[\"mock\"]");
+            case "primaries" -> read(exchange, "n1,n4(for n3),n2", "3/2");
+            case "fallbacks" -> read(exchange, "n1,n4(for n3)", "2/2");
+            case "partial" -> {
+                exchange.getResponseHeaders().set("Coterie-Partial", "true");
+                respond(exchange, 200, "{}");
+            }
+            case "full" -> problem(exchange, 507, "insufficient-storage", "not-applied");
             case "slow" -> {}
             case "freeze" -> frozen.add(node);
             case "drop" -> throw new IOException("closes the connection");
@@ -101,6 +130,14 @@ final class ScriptedNodes implements AutoCloseable {
         }
     }
 
+    private static void read(HttpExchange exchange, String replicas, String quorum)
+            throws IOException {
+        exchange.getResponseHeaders().set("Coterie-Context", "seen");
+        exchange.getResponseHeaders().set("Coterie-Replicas", replicas);
+        exchange.getResponseHeaders().set("Coterie-Quorum-Met", quorum);
+        respond(exchange, 200, "{}");
+    }
+
     private static void problem(HttpExchange exchange, int status, String code, String outcome)
             throws IOException {
         respond(
@@ -112,6 +149,10 @@ final class ScriptedNodes implements AutoCloseable {
 
     private static void respond(HttpExchange exchange, int status, String body) throws IOException {
         try (exchange) {
+            if (exchange.getRequestMethod().equals("HEAD")) {
+                exchange.sendResponseHeaders(status, -1);
+                return;
+            }
             exchange.sendResponseHeaders(status, body.length());
             exchange.getResponseBody().write(body.getBytes(StandardCharsets.UTF_8));
         }
