@@ -82,15 +82,20 @@ export function keyEditor(bucket, key, initialState, onChanged) {
   const title = h("bdi", { tabindex: -1 }, key);
 
   const writePendingValue = taskHandler(messages, async () => {
+    let status = pendingValue?.bytes ? "Written. " : "Deleted. ";
     try {
-      await writeKey(bucket, key, keyState, pendingValue, ttlInput.value.trim());
+      const response = await writeKey(bucket, key, keyState, pendingValue, ttlInput.value.trim());
+      if (keyState.isPartial || response.headers.has("Coterie-Partial")) {
+        status += "Earlier values may remain, because too few primaries were read. ";
+        show(statusLine, status); // the next read may fail
+      }
     } catch (failure) {
       if (!(failure instanceof Problem && failure.status === 412)) throw failure;
       render(await readKey(bucket, key), "");
       throw new Error("Another client changed the key, so nothing was written. Its current value is shown above.");
     }
     onChanged();
-    render(await readKey(bucket, key), pendingValue?.bytes ? "Written. " : "Deleted. ");
+    render(await readKey(bucket, key), status);
     resetForm();
     if (document.activeElement === document.body) title.focus();
   });

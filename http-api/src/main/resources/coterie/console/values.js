@@ -15,7 +15,8 @@ import { sendChecked, pathOf, parseProblem, send } from "./api.js";
 
 /**
  * The result of reading a key. `version` is null unless the key is a strong key that exists.
- * @typedef {{values: Value[], context: ?string, version: ?string}} KeyState
+ * `isPartial` means that fewer than R primaries responded.
+ * @typedef {{values: Value[], context: ?string, version: ?string, isPartial?: boolean}} KeyState
  */
 
 export const ACCEPT_OBJECT_DOCUMENT = { Accept: "application/vnd.coterie.object+json" };
@@ -97,9 +98,11 @@ function parseSiblings(document) {
 /** @param {Bucket} bucket @param {Response} response @returns {Promise<KeyState>} */
 export async function parseKeyState(bucket, response) {
   const context = response.headers.get("Coterie-Context");
-  if (response.status === 404) return { values: [], context, version: null };
+  const primaries = (response.headers.get("Coterie-Replicas") ?? "").split(",").filter((node) => !node.includes("("));
+  const isPartial = primaries.length < Number(response.headers.get("Coterie-Quorum-Met")?.split("/")[1]);
+  if (response.status === 404) return { values: [], context, version: null, isPartial };
   if (response.status >= 400) throw await parseProblem(response);
-  if (!bucket.strong) return { values: parseSiblings(await response.text()), context, version: null };
+  if (!bucket.strong) return { values: parseSiblings(await response.text()), context, version: null, isPartial };
   const value = valueFromBytes(
     response.headers.get("Content-Type") ?? "",
     new Uint8Array(await response.arrayBuffer()),

@@ -91,6 +91,30 @@ class ConsoleKeysTest extends ConsoleFixture {
     }
 
     @Test
+    void aPartialWriteOrDeleteIsShown() {
+        put("kv/partial/bob", "text/plain", "state");
+        openKey("partial", "bob");
+        browser.awaitText("One value");
+        browser.runScript(
+                """
+                const original = fetch;
+                window.fetch = async (path, request) => {
+                  const response = await original(path, request);
+                  const headers = new Headers(response.headers);
+                  if (request.method === 'PUT') headers.set('Coterie-Partial', 'true');
+                  if (request.method === 'DELETE') window.fetch = original;
+                  headers.set('Coterie-Replicas', 'n4(for n1),n5(for n2)');
+                  return Object.defineProperty(response, 'headers', {value: headers});
+                };
+                """);
+        browser.press("Write");
+        browser.awaitText("Written. Earlier values may remain.*One value");
+        browser.press("Delete");
+        browser.confirm();
+        browser.awaitText("Deleted. Earlier values may remain");
+    }
+
+    @Test
     void aWriteSetsATimeToLive() {
         put("kv/sessions/ann", "text/plain", "state");
         openKey("sessions", "ann");
