@@ -145,6 +145,15 @@ class CommandEdgeCasesTest {
     }
 
     @Test
+    void dropWarnsOfAPartialPage() throws IOException {
+        String url =
+                proxy(() -> 0, body -> body.replace("\"deleted\"", "\"partial\":true,\"deleted\""));
+
+        assertThat(CliResult.run("drop", "partial", "--prefix=k", "--yes", "--url", url).err())
+                .contains("keys may survive");
+    }
+
+    @Test
     void compactionReclaimsSpaceOfRecentlyDeletedKeys() {
         for (int i = 0; i < 8; i++) {
             nodes.getFirst()

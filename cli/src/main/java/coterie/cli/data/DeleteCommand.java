@@ -64,9 +64,8 @@ public final class DeleteCommand implements Subcommand {
         if (deletesAll) {
             if (response.header("Coterie-Siblings") == null) {
                 deleteRemainingValues(api, headers, response.context());
-            } else {
-                response.warnIfPartial();
             }
+            response.warnIfPartial();
             warnIfStrongKeyExists(api);
         }
         return 0;

@@ -184,6 +184,9 @@ public final class DropCommand implements Subcommand {
                             "the response has no number of deleted keys", null);
                 }
                 warning.check(page);
+                if (page.path("partial").asBoolean()) {
+                    warning.print("too few replicas responded");
+                }
                 return page;
             }
             if (!cursor.recordFailure(problem(response))) {
