@@ -113,6 +113,11 @@ final class FaultInjector {
                             && forwarded.outcome() instanceof WriteOutcome.Written written ->
                     new PeerReply.ForwardReply(
                             forwarded.id(), forwarded.epoch(), withForgedReceipt(written));
+            case PeerReply.ForwardReply forwarded
+                    when fault == PlantedFault.COORDINATES_TWICE
+                            && forwarded.outcome() instanceof WriteOutcome.Written ->
+                    new PeerReply.Refused(
+                            forwarded.id(), forwarded.epoch(), PeerReply.Reason.NOT_READY);
             case WitnessReply reply when fault == PlantedFault.ACCUSES_BY_ANY_LIFE ->
                     new WitnessReply(
                             reply.epoch(), reply.runId(), reply.checkpoint(), reply.position(), 0);

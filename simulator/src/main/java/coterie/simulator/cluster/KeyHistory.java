@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +47,12 @@ final class KeyHistory {
      * The responses that told a client that its write was not applied, by the name of the value.
      */
     private final Map<String, String> rejectedWrites = new TreeMap<>();
+
+    /**
+     * For each context, how many deletes may still get a dot. They are counted because they have no
+     * name. Never iterated.
+     */
+    private final Map<Optional<CausalContext>, Integer> openDeletes = new HashMap<>();
 
     /**
      * The writes that purged tombstones superseded or pruned context entries covered. They must
@@ -110,7 +117,9 @@ final class KeyHistory {
                         causalPast);
         writes.add(write);
         byDot.put(dot, write);
-        if (!(update.value() instanceof Tombstone)) {
+        if (update.value() instanceof Tombstone) {
+            closeDelete(context, Rule.NO_SIBLING_INVENTED);
+        } else {
             String name = NamedValues.nameOf(update.value());
             Write previous = byName.putIfAbsent(name, write);
             violations.require(
@@ -157,6 +166,22 @@ final class KeyHistory {
                                             + " was superseded by a write without a context"));
         }
         return storedWrites;
+    }
+
+    /** Records that a client has sent a delete. */
+    void openDelete(@Nullable CausalContext context) {
+        openDeletes.merge(Optional.ofNullable(context), 1, Integer::sum);
+    }
+
+    /** A delete gets one dot or is reported as not applied, but never both. */
+    void closeDelete(@Nullable CausalContext context, Rule rule) {
+        // Null if a test has sent the delete without the ResponseChecker.
+        Integer remaining =
+                openDeletes.computeIfPresent(Optional.ofNullable(context), (_, count) -> count - 1);
+        violations.require(
+                remaining == null || remaining >= 0,
+                rule,
+                key + " has more tombstones than deletes that may have been applied");
     }
 
     /** Records a response which guarantees that the write was not applied and never will be. */

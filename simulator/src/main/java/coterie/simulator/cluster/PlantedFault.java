@@ -25,6 +25,8 @@ public enum PlantedFault {
     FORGETS_FORWARDED,
     /** A forwarded write that was applied is reported as rejected because of overload. */
     DENIES_FORWARDED,
+    /** A replica applies a forwarded write but rejects it, so the next issues a second dot. */
+    COORDINATES_TWICE,
     /**
      * The receipt of a forwarded write lists the coordinator instead of each replica that
      * acknowledged it.

@@ -147,12 +147,32 @@ final class ResponseChecker {
                         + key
                         + " with context "
                         + requestContext;
+        if (value instanceof Tombstone) {
+            cluster.history(key).openDelete(requestContext);
+        }
         return new PendingWrite(
                 new ClientRequest(cluster, process, description, timeoutNanos),
                 key,
                 quorum,
                 requestContext,
                 value);
+    }
+
+    /** Whether the response guarantees that the write was not applied, and never will be. */
+    static boolean meansNotApplied(WriteOutcome outcome) {
+        return switch (outcome) {
+            case WriteOutcome.Written _, Failure.Contended _ -> false;
+            case Failure.QuorumNotMet notMet -> notMet.outcome() == Failure.Outcome.NOTHING_DONE;
+            case WriteOutcome.Rejected _,
+                    WriteOutcome.NotTouched _,
+                    Failure.InvalidQuorum _,
+                    Failure.Overloaded _,
+                    Failure.StorageFull _,
+                    Failure.NotReady _,
+                    Failure.NoLease _,
+                    Failure.UnknownMember _ ->
+                    true;
+        };
     }
 
     /** A write in flight. */
@@ -178,38 +198,22 @@ final class ResponseChecker {
 
         /** Checks the response and returns its context, or null if the write failed. */
         @Nullable CausalContext check(WriteOutcome outcome) {
-            switch (outcome) {
-                case WriteOutcome.Written written -> {
-                    return checkAcknowledged(written.context(), written.receipt());
-                }
-                case WriteOutcome.NotTouched _ ->
-                        throw new IllegalStateException("these clients send no touches");
-                case WriteOutcome.Rejected rejected -> {
-                    violations.require(
-                            !(rejected.reason() instanceof Change.UnissuedDot),
-                            Rule.DOTS_ARE_UNIQUE,
-                            "'" + request + "' was rejected: " + rejected.reason());
-                    recordNotApplied(outcome);
-                }
-                case Failure.QuorumNotMet notMet -> {
-                    if (notMet.outcome() == Failure.Outcome.NOTHING_DONE) {
-                        recordNotApplied(outcome);
-                    }
-                }
-                case Failure.InvalidQuorum _,
-                        Failure.Overloaded _,
-                        Failure.StorageFull _,
-                        Failure.NotReady _,
-                        Failure.NoLease _,
-                        Failure.UnknownMember _,
-                        Failure.Contended _ ->
-                        recordNotApplied(outcome);
+            if (outcome instanceof WriteOutcome.Written written) {
+                return checkAcknowledged(written.context(), written.receipt());
+            }
+            if (outcome instanceof WriteOutcome.Rejected(Change.UnissuedDot reason)) {
+                violations.report(Rule.DOTS_ARE_UNIQUE, "'" + request + "' was rejected: " + reason);
+            }
+            if (meansNotApplied(outcome)) {
+                recordNotApplied(outcome);
             }
             return null;
         }
 
         private void recordNotApplied(WriteOutcome outcome) {
-            if (!(value instanceof Tombstone)) {
+            if (value instanceof Tombstone) {
+                cluster.history(key).closeDelete(requestContext, Rule.NOTHING_DONE_IS_NOTHING);
+            } else {
                 cluster.history(key).recordRejected(NamedValues.nameOf(value), outcome.toString());
             }
         }

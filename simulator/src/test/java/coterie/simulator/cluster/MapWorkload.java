@@ -63,6 +63,13 @@ final class MapWorkload {
         final Set<String> absent = new TreeSet<>();
         final Set<String> readded = new TreeSet<>();
         int increments;
+
+        /** An increment with a request id is exempt, because another attempt may apply it. */
+        void recordNotApplied(MapEntry entry) {
+            if (entry.isRunningTotal()) {
+                sentBits.merge(entry.field(), -entry.total().longValueExact(), Long::sum);
+            }
+        }
     }
 
     MapWorkload(SimulatedCluster cluster) {
@@ -264,6 +271,8 @@ final class MapWorkload {
                             if (outcome instanceof WriteOutcome.Written) {
                                 acknowledgedCount++;
                                 onWritten.run();
+                            } else if (ResponseChecker.meansNotApplied(outcome)) {
+                                added.forEach(expected.get(key)::recordNotApplied);
                             }
                             if (!(outcome instanceof WriteOutcome.Written)
                                     || random.nextInt(4) == 0) {

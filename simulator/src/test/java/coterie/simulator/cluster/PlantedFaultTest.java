@@ -104,6 +104,7 @@ class PlantedFaultTest {
                         Rule.NO_STALE_READ,
                         ScenarioKind.CORRUPTION),
                 new FaultCase(PlantedFault.FORGETS_FORWARDED, Rule.NO_SIBLING_INVENTED),
+                new FaultCase(PlantedFault.COORDINATES_TWICE, Rule.NO_SIBLING_INVENTED),
                 new FaultCase(PlantedFault.DENIES_FORWARDED, Rule.NOTHING_DONE_IS_NOTHING),
                 new FaultCase(PlantedFault.INVENTS_EVIDENCE, Rule.EVIDENCE_COUNTS),
                 new FaultCase(PlantedFault.RESURRECTS, Rule.SUPERSEDED_IS_GONE),
@@ -149,6 +150,20 @@ class PlantedFaultTest {
         assertThat(Simulation.run(faultCase.scenario(exposing, PlantedFault.NONE)).violations())
                 .as("seed %d without %s", exposing, faultCase.fault())
                 .isEmpty();
+    }
+
+    @Test
+    @Tag("ci")
+    void aDeleteWithTwoDotsIsDetected() {
+        var _ =
+                ExposingSeed.find(
+                        "cluster.COORDINATES_TWICE.delete",
+                        MAX_SEEDS,
+                        seed ->
+                                Simulation.run(Scenario.of(seed, 0, 0, PlantedFault.COORDINATES_TWICE))
+                                        .violations()
+                                        .toString()
+                                        .contains("more tombstones than deletes"));
     }
 
     @Test
