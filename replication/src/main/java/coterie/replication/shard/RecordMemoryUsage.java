@@ -45,7 +45,7 @@ public final class RecordMemoryUsage {
     }
 
     /** Must be called only on the owning shard. The delta may be negative. */
-    void add(long deltaBytes) {
+    public void add(long deltaBytes) {
         long before = shardBytes;
         shardBytes = before + deltaBytes;
     }
