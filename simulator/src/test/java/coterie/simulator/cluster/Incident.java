@@ -6,6 +6,7 @@ enum Incident {
     HUNG_DISK,
     /** Ends with a restart, because a stopped shard does not reopen. */
     FAILED_DISK,
+    FULL_DISK,
     FREEZE,
     /** The process is frozen for half of every second. */
     STUTTER,
@@ -25,6 +26,7 @@ enum Incident {
             case SLOW_DISK,
                     HUNG_DISK,
                     FAILED_DISK,
+                    FULL_DISK,
                     RESTART,
                     JOIN,
                     JOIN_WITH_FAILED_DISK,

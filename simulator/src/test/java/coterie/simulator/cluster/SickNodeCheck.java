@@ -31,6 +31,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +46,7 @@ final class SickNodeCheck implements Interceptor {
 
     private static final long SLOW_REQUEST_NANOS = 300 * MILLIS;
     private static final int REQUESTS_PER_SLOW_REQUEST = 1_000;
-    private static final long SLOW_SYNC_NANOS = 400 * MILLIS;
+    static final long SLOW_SYNC_NANOS = 400 * MILLIS;
 
     /** Longer than a ring lease, so that a sick leader must be replaced. */
     private static final long INCIDENT_MILLIS = 15_000;
@@ -89,32 +90,41 @@ final class SickNodeCheck implements Interceptor {
         this.incident = incident;
         this.isDropped = isDropped;
         this.cluster =
-                new SimulatedCluster(
-                        scenario(seed),
-                        new TracedScheduler(new TraceHash((_, _, _) -> {})),
-                        random.split(),
-                        NodeObserver.NONE);
+                startCluster(
+                        scenario(seed, 4, LatencyModel.VARIED, PlantedFault.NONE), random, this);
         this.script =
                 new RingChangeScript(
                         cluster, new SimulatedOperator(cluster, random.split()), random.split());
         this.load = new SteadyLoad(cluster, random.split(), this::readyProcesses);
-        cluster.setInterceptor(this);
+        this.sick = isLeaderSick ? script.leader() : script.anyMemberExcept(script.leader());
+    }
+
+    /** Starts all nodes, and lets them settle. */
+    static SimulatedCluster startCluster(
+            Scenario scenario, SplittableRandom random, Interceptor interceptor) {
+        SimulatedCluster cluster =
+                new SimulatedCluster(
+                        scenario,
+                        new TracedScheduler(new TraceHash((_, _, _) -> {})),
+                        random.split(),
+                        NodeObserver.NONE);
         cluster.setMaxQueuedUpdates(NodeSettings.DEFAULT.maxRequestsInFlight());
         cluster.beginHealing();
         cluster.enableStrongKeys();
         cluster.machines().forEach(Machine::start);
-        advance(10_000 + random.nextLong(1_000));
-        this.sick = isLeaderSick ? script.leader() : script.anyMemberExcept(script.leader());
+        cluster.scheduler().time().advanceMillis(10_000 + random.nextLong(1_000));
+        cluster.setInterceptor(interceptor);
+        return cluster;
     }
 
-    /** Four nodes with the default lease and voters, and no faults of their own. */
-    private static Scenario scenario(long seed) {
-        Scenario base = Scenario.forScript(seed, 0, 0, PlantedFault.NONE);
+    /** Nodes with the default lease and voters, and no faults of their own. */
+    static Scenario scenario(long seed, int nodes, LatencyModel latency, PlantedFault fault) {
+        Scenario base = Scenario.forTranscript(nodes, true);
         RingSettings ring = RingSettings.DEFAULT;
         return new Scenario(
                 seed,
                 base.ring(),
-                base.shards(),
+                IntStream.range(0, nodes).mapToObj(node -> 1 + node % 2).toList(),
                 List.of(),
                 0,
                 0,
@@ -123,7 +133,7 @@ final class SickNodeCheck implements Interceptor {
                 base.maxSiblings(),
                 Scenario.NetworkFaults.NONE,
                 base.nodeFailures(),
-                base.latency(),
+                latency,
                 base.repairConfig(),
                 new MembershipChurn(
                         true,
@@ -135,7 +145,7 @@ final class SickNodeCheck implements Interceptor {
                         0,
                         false,
                         LogProtocol.PAXOS),
-                base.fault());
+                fault);
     }
 
     @Override
@@ -185,6 +195,12 @@ final class SickNodeCheck implements Interceptor {
                 }
                 breakDisks(Health.DISK_FAILED, SimulatedDevice::fail);
                 restart();
+            }
+            case FULL_DISK -> {
+                faultTimesNanos.add(now());
+                fillDisks(sick);
+                expectThroughout(Health.DISK_FULL);
+                sick.clearDiskFaults();
             }
             case FREEZE -> freeze(INCIDENT_MILLIS);
             case STUTTER -> {
@@ -239,6 +255,11 @@ final class SickNodeCheck implements Interceptor {
                         contact,
                         _ -> script.after(0, () -> cluster.joinSimulator().tryJoin(joining)))
                 .handle(JoinCodec.encode(request), _ -> retry.run());
+    }
+
+    /** Leaves only the reserve for deletes. */
+    static void fillDisks(Machine machine) {
+        IntStream.range(0, machine.shardCount()).forEach(shard -> machine.fillDisk(shard, false));
     }
 
     private void breakDisks(Health expected, Consumer<SimulatedDevice> fault) {

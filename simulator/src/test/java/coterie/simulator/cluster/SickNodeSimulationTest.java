@@ -35,11 +35,9 @@ class SickNodeSimulationTest {
         run(incident, new Seeds(1, 1));
     }
 
-    /** The excluded incidents single out no node, or are a part of another. */
+    /** The other incidents single out no node, or are in the {@link SicknessMatrix}. */
     @ParameterizedTest
-    @EnumSource(
-            mode = EnumSource.Mode.EXCLUDE,
-            names = {"JOIN", "ALL_DISKS_SLOW", "FAILED_DISK"})
+    @EnumSource(names = {"STUTTER", "CRASH", "LEAVE", "JOIN_WITH_FAILED_DISK"})
     @Tag("ci")
     void clientsDoNotNoticeASickFollower(Incident incident) {
         run(incident, new Seeds(2, 2));

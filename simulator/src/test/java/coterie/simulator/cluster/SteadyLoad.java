@@ -13,6 +13,7 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
@@ -27,6 +28,7 @@ import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -47,9 +49,9 @@ final class SteadyLoad {
     private static final int KEYS = 300;
 
     private static final int PAGE_KEYS = 5;
-    private static final String BUCKET = "load";
+    static final String BUCKET = "load";
     private static final Content VALUE = NamedValues.create("value", 0);
-    private static final List<Type> TYPES = List.of(Type.values());
+    private static final List<Type> TYPES = List.copyOf(EnumSet.range(Type.GET, Type.STRONG_RANGE));
     private static final List<Quorum.Kind> KINDS =
             List.of(Quorum.Kind.SLOPPY, Quorum.Kind.STRICT, Quorum.Kind.SESSION);
 
@@ -66,22 +68,48 @@ final class SteadyLoad {
         STRONG_PUT_WITH_ID,
         STRONG_DELETE,
         STRONG_LIST,
-        STRONG_RANGE;
+        STRONG_RANGE,
+        // The rest are sent only on demand.
+        OVERWRITE,
+        TOUCH,
+        INCREMENT,
+        RESTORE,
+        /** A put with W = 1. */
+        PUT_TO_ONE;
+
+        boolean isOrdinaryWrite() {
+            return switch (this) {
+                case PUT, DELETE, MAP_ADD, MAP_REMOVE, OVERWRITE, TOUCH, INCREMENT, RESTORE, PUT_TO_ONE -> true;
+                default -> false;
+            };
+        }
+
+        boolean isStrongWrite() {
+            return this == STRONG_PUT || this == STRONG_PUT_WITH_ID || this == STRONG_DELETE;
+        }
 
         /** Whether a second coordinator could apply the request a second time. */
         boolean isUnsafeToResend() {
-            return switch (this) {
-                case PUT, DELETE, MAP_ADD, MAP_REMOVE, STRONG_PUT, STRONG_DELETE -> true;
-                case GET, LIST, RANGE, STRONG_GET, STRONG_PUT_WITH_ID, STRONG_LIST, STRONG_RANGE ->
-                        false;
-            };
+            return isOrdinaryWrite() || (isStrongWrite() && this != STRONG_PUT_WITH_ID);
+        }
+
+        /** The kinds of quorum that are worth telling apart. */
+        List<Quorum.Kind> kinds() {
+            return this == GET || (isOrdinaryWrite() && this != PUT_TO_ONE)
+                    ? KINDS
+                    : List.of(Quorum.Kind.SLOPPY);
         }
     }
 
     /**
      * @param kind has no effect on strong keys
      */
-    record Request(Type type, Quorum.Kind kind, Key key, NodeId through, long sentNanos) {}
+    record Request(Type type, Quorum.Kind kind, Key key, NodeId through, long sentNanos) {
+
+        Request withType(Type other) {
+            return new Request(other, kind, key, through, sentNanos);
+        }
+    }
 
     /**
      * @param outcome null if there was no response
@@ -158,14 +186,25 @@ final class SteadyLoad {
         int index = samples.size();
         samples.add(new Sample(request, request.sentNanos() + TIMEOUT_NANOS, null));
         send(
-                node,
                 request,
                 outcome ->
                         samples.set(
                                 index, new Sample(request, cluster.scheduler().now(), outcome)));
     }
 
-    private void send(Node node, Request request, Consumer<Object> listener) {
+    /** Writes the value that the request will read, replace or remove, if there is one. */
+    void prepare(Request request) {
+        switch (request.type()) {
+            case GET, DELETE, OVERWRITE, TOUCH, RANGE -> send(request.withType(Type.PUT), _ -> {});
+            case MAP_REMOVE -> send(request.withType(Type.MAP_ADD), _ -> {});
+            case STRONG_GET, STRONG_DELETE, STRONG_RANGE ->
+                    send(request.withType(Type.STRONG_PUT), _ -> {});
+            default -> {}
+        }
+    }
+
+    void send(Request request, Consumer<Object> listener) {
+        Node node = cluster.machine(request.through()).process().node();
         KeyValueStore ordinary = node.ordinaryKeys();
         StrongKeys strong = node.strongKeys();
         Key key = request.key();
@@ -175,7 +214,17 @@ final class SteadyLoad {
                     ordinary.get(
                             new GetRequest(key, null, null, null, request.kind(), TIMEOUT_NANOS),
                             listener::accept);
-            case PUT -> ordinary.put(write(request, new KeyWrite.Store(VALUE)), listener::accept);
+            case OVERWRITE ->
+                    ordinary.put(write(request, new KeyWrite.Store(VALUE)).withOverwrite(true), listener::accept);
+            case TOUCH -> {
+                long expiresAtMillis = cluster.scheduler().time().wallMillis() + 3_600_000;
+                ordinary.put(write(request, new KeyWrite.Touch(expiresAtMillis)), listener::accept);
+            }
+            case INCREMENT ->
+                    ordinary.put(update(request, List.of(MapEntry.counter("n", "", 1)), List.of()), listener::accept);
+            case RESTORE ->
+                    ordinary.put(write(request, new KeyWrite.Restore(List.of(VALUE), Value.NEVER)), listener::accept);
+            case PUT, PUT_TO_ONE -> ordinary.put(write(request, new KeyWrite.Store(VALUE)), listener::accept);
             case DELETE -> ordinary.put(write(request, KeyWrite.Store.DELETE), listener::accept);
             case MAP_ADD -> ordinary.put(update(request, element, List.of()), listener::accept);
             case MAP_REMOVE -> ordinary.put(update(request, List.of(), element), listener::accept);
@@ -196,8 +245,9 @@ final class SteadyLoad {
     }
 
     private static PutRequest write(Request request, KeyWrite action) {
+        ReplicaCount w = request.type() == Type.PUT_TO_ONE ? ReplicaCount.Symbolic.ONE : null;
         return new PutRequest(
-                request.key(), action, null, null, null, null, request.kind(), TIMEOUT_NANOS, null);
+                request.key(), action, null, null, null, w, request.kind(), TIMEOUT_NANOS, null);
     }
 
     private static PutRequest update(

@@ -1,0 +1,169 @@
+package coterie.simulator.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.api.Quorum;
+import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.RegisterReply;
+import coterie.replication.transport.message.RegisterRequest;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.simulator.cluster.SteadyLoad.Request;
+import coterie.simulator.cluster.SteadyLoad.Sample;
+import coterie.simulator.cluster.SteadyLoad.Type;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Counts the messages and syncs of each type of request in a healthy cluster, with N = 3 and R = W =
+ * 2. A call is a request to another node, and its reply. Gossip, leases and sweeps do not count, nor do the
+ * position reports that share a packet with a reply.
+ */
+class RequestCostTest implements Interceptor {
+
+    private static final int N = 3;
+    private static final int R = 2;
+
+    /** Enough for a request and its late replies. */
+    private static final long SETTLE_MILLIS = 50;
+
+    private final List<String> calls = new ArrayList<>();
+    private int replies;
+    private int keyCount;
+    private SimulatedCluster cluster;
+    private SteadyLoad load;
+
+    @Override
+    public boolean isCheckedByTest(Key key) {
+        return true;
+    }
+
+    @Override
+    public Message alterOutgoing(NodeId from, NodeId to, Message message) {
+        if (from.equals(to)
+                || message instanceof RegisterRequest.Compare
+                || message instanceof RegisterReply.StaleKeys) {
+            return message;
+        }
+        if (message instanceof PeerRequest) {
+            calls.add(message.getClass().getSimpleName());
+        } else if (message instanceof PeerReply) {
+            replies++;
+        }
+        return message;
+    }
+
+    private void start(int nodes) {
+        SplittableRandom random = new SplittableRandom(1);
+        cluster =
+                SickNodeCheck.startCluster(
+                        SickNodeCheck.scenario(1, nodes, LatencyModel.STEADY, PlantedFault.NONE), random, this);
+        load = new SteadyLoad(cluster, random, cluster::processes);
+        // The first use of strong keys starts background work.
+        var _ = prepare(Type.STRONG_GET, Quorum.Kind.STRICT, 0);
+        cluster.scheduler().time().advanceMillis(2_000);
+    }
+
+    /** Returns a request for a new key, through the node at this place of its preference list. */
+    private Request prepare(Type type, Quorum.Kind kind, int place) {
+        Key key = Key.of(SteadyLoad.BUCKET, ("k" + keyCount++).getBytes(UTF_8));
+        Request request = new Request(type, kind, key, cluster.primaries(key, place + 1).get(place), 0);
+        load.prepare(request);
+        cluster.scheduler().time().advanceMillis(SETTLE_MILLIS);
+        return request;
+    }
+
+    /** Sends the requests at once, records their calls, and returns the number of their syncs. */
+    private long measure(List<Request> requests) {
+        calls.clear();
+        replies = 0;
+        long syncsBefore = syncs();
+        List<Sample> samples = new ArrayList<>();
+        for (Request request : requests) {
+            load.send(request, outcome -> samples.add(new Sample(request, 0, outcome)));
+        }
+        cluster.scheduler().time().advanceMillis(SETTLE_MILLIS);
+        assertThat(samples).hasSameSizeAs(requests).allMatch(Sample::hasSucceeded);
+        return syncs() - syncsBefore;
+    }
+
+    private long syncs() {
+        return cluster.processes().stream()
+                .flatMap(process -> process.shards().stream())
+                .mapToLong(shard -> shard.engine().statistics().commits())
+                .sum();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 8})
+    void noRequestCostsMoreThanItsProtocolNeeds(int nodes) {
+        start(nodes);
+        List<String> excesses = new ArrayList<>();
+        for (Type type : Type.values()) {
+            for (Quorum.Kind kind : type.kinds()) {
+                for (int place = 0; place < Math.min(nodes, N + 1); place++) {
+                    Request request = prepare(type, kind, place);
+                    long syncs = measure(List.of(request));
+                    if (calls.size() > neededCalls(request, place)
+                            || replies > calls.size()
+                            || syncs > N * writeRounds(type)) {
+                        excesses.add("%s: %s, %d replies, %d syncs".formatted(request, calls, replies, syncs));
+                    }
+                }
+            }
+        }
+        assertThat(excesses).isEmpty();
+    }
+
+    /** How often all replicas must sync. A new strong key needs both phases of Paxos. */
+    private static int writeRounds(Type type) {
+        if (type == Type.STRONG_PUT || type == Type.STRONG_PUT_WITH_ID) {
+            return 2;
+        }
+        return type.isOrdinaryWrite() || type.isStrongWrite() ? 1 : 0;
+    }
+
+    private int neededCalls(Request request, int place) {
+        boolean isForwarded = place >= (request.type().isStrongWrite() ? 1 : N);
+        int probes = calls.contains("Probe") ? 1 : 0;
+        int write = (N - 1) * writeRounds(request.type()) + (isForwarded ? 1 + probes : 0);
+        int read = place < N ? R - 1 : R;
+        boolean isSession = request.kind() == Quorum.Kind.SESSION;
+        return switch (request.type()) {
+            case GET, RANGE, STRONG_GET, STRONG_RANGE -> read;
+            case RESTORE, STRONG_PUT, STRONG_PUT_WITH_ID, STRONG_DELETE -> write;
+            case PUT, PUT_TO_ONE -> write + (isSession ? read : 0);
+            case DELETE, OVERWRITE, TOUCH -> read + write;
+            // The coordinator reads a map, and it is a replica.
+            case MAP_ADD, INCREMENT -> write + (isSession ? R - 1 : 0);
+            case MAP_REMOVE -> write + R - 1;
+            case LIST -> listingCalls(request.through(), N);
+            case STRONG_LIST -> listingCalls(request.through(), R);
+        };
+    }
+
+    private int listingCalls(NodeId through, int replicas) {
+        return cluster.partitioner().all().stream()
+                .map(cluster.ring()::replicas)
+                .mapToInt(list -> list.contains(through, N) ? replicas - 1 : replicas)
+                .sum();
+    }
+
+    @Test
+    void concurrentForwardedWritesShareOneProbe() {
+        start(8);
+
+        var _ = measure(Collections.nCopies(10, prepare(Type.PUT, Quorum.Kind.SLOPPY, N)));
+
+        assertThat(calls).filteredOn("ForwardWrite"::equals).hasSize(10);
+        assertThat(calls).filteredOn("Probe"::equals).hasSizeLessThanOrEqualTo(1);
+    }
+}
