@@ -1,5 +1,6 @@
 package coterie.http;
 
+import coterie.replication.api.Health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -17,7 +18,20 @@ class RoutingHeadersTest {
     }
 
     @Test
-    void aRequestForAnotherClusterIsRejected() {
+void unhealthyNodeSaysSoInEveryResponseAndFailsOnlyTheStricterCheck() {
+assertThat(api.request("GET", "/v1/kv/b/k").header("Coterie-Health")).isNull();
+assertThat(api.request("GET", "/health/ready?healthy=true").status()).isEqualTo(200);
+
+api.store.health = Health.CUT_OFF;
+
+assertThat(api.request("GET", "/v1/kv/b/k").header("Coterie-Health")).isEqualTo("cut-off");
+assertThat(api.request("GET", "/health/ready").status()).isEqualTo(200);
+assertThat(api.request("GET", "/health/ready?healthy=true").status()).isEqualTo(503);
+assertThat(api.request("GET", "/health/ready?healthy=yes").status()).isEqualTo(400);
+}
+
+@Test
+void aRequestForAnotherClusterIsRejected() {
         String id = api.request("GET", "/v1/cluster").json().path("cluster").asText();
         for (String path :
                 List.of(

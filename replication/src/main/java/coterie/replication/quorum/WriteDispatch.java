@@ -31,7 +31,7 @@ import coterie.replication.transport.message.WriteRequest;
  * <em>not applied</em> continues with the next candidate, so a write never gets two dots.
  *
  * <p>A write that is sent to a frozen peer has an unknown outcome. To make that rare, a peer is
- * probed first, unless it has just replied.
+ * probed first, unless it has just replied. If the probe is late, the next candidate is probed too, and the first to reply gets the write.
  */
 final class WriteDispatch extends Operation<WriteOutcome>
         implements PendingCalls.ReplyHandler<PeerReply.ForwardReply> {
@@ -87,7 +87,7 @@ final class WriteDispatch extends Operation<WriteOutcome>
             mayFallBack = false;
             shard().recordEvent(Event.WRITE_COORDINATED_BY_FALLBACK);
             attemptLocally(new Target(shard().self(), round.primaries().getFirst()), 0);
-        } else if (candidates.isEmpty()) {
+        } else if (candidates.isEmpty() || (lastFailure != null && !isAnyResponsive(candidates))) {
             finish(notApplied());
         } else if (next != null && !next.equals(shard().self())) {
             contact(next);
@@ -134,7 +134,10 @@ final class WriteDispatch extends Operation<WriteOutcome>
      * each late attempt, so that a write also completes if all disks are slow.
      */
     private long nextPatienceNanos() {
-        for (NodeId other : candidates) {
+        if (!quorum.isSloppy() && round.quorum().required() == round.quorum().n()) {
+return 0; // any other coordinator would wait for the same storage
+}
+for (NodeId other : candidates) {
             if (shard().canSendTo(other) && patienceNanos <= maxPatienceNanos()) {
                 return patienceNanos;
             }
@@ -174,7 +177,12 @@ final class WriteDispatch extends Operation<WriteOutcome>
         round = round.withState(Target.primary(peer), ReplicaState.PENDING);
         probed.add(peer);
         peers.probe(peer, shard().rings().partitionOf(request.key()), state -> onProbed(peer, state));
-        schedule(peers.bypassDelayNanos(peer), this::advance);
+        NodeId next = nextCandidate();
+if (next == null) {
+schedule(PeerMonitor.UNRESPONSIVE_AFTER_NANOS, this::advance);
+} else if (peers.isAvailable(next) && !late.contains(next)) {
+schedule(peers.hedgeDelayNanos(peer), this::advance);
+}
     }
 
     private void onProbed(NodeId peer, ReplicaState state) {

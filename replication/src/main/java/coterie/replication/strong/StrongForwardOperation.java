@@ -182,7 +182,11 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
             abandonCandidate(from, ReplicaState.NOT_READY);
             return;
         }
-        tracer().recordReply(from, ReplicaState.OK);
+        if (reply.outcome() instanceof Failure.Overloaded && !candidates.isEmpty()) {
+abandonCandidate(from, ReplicaState.OVERLOADED);
+return;
+}
+tracer().recordReply(from, ReplicaState.OK);
         finish(
                 reply.outcome() instanceof Failure && mayHaveBeenApplied()
                         ? quorumFailure()

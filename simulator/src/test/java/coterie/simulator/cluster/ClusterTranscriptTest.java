@@ -64,8 +64,7 @@ class ClusterTranscriptTest {
                 "forwarded-write",
                 """
                 n4 is not a replica of the key, so it cannot issue a dot. It has had no recent
-                contact with the replicas, so it probes them and forwards the write to the first
-                replica that replies.\
+                contact with the replicas, so it probes the first before it forwards the write.\
                 """);
     }
 
@@ -160,8 +159,8 @@ class ClusterTranscriptTest {
                 cluster,
                 "write-with-a-replica-down",
                 """
-                n3 is down. A write with W=2 succeeds. A write with W=3 fails immediately with an
-                unknown outcome, but still takes effect. After a restart, n3 gets it from a hint.\
+                n3 is down. A write with W=2 succeeds. A write with W=3 is not applied, because no
+                coordinator can reach n3. After a restart, n3 gets the first write from a hint.\
                 """);
     }
 

@@ -62,7 +62,7 @@ class StalledCoordinatorDiskTest {
     }
 
     @Test
-    void aWriteThatTheOtherReplicaRejectsWaitsForTheLocalWriter() {
+    void aWriteThatTheOtherReplicasRejectWaitsForTheLocalWriter() {
         stallFirstNode();
         for (Machine machine : cluster.machines.subList(1, 3)) {
             for (int shard = 0; shard < machine.shardCount(); shard++) {
@@ -74,8 +74,8 @@ class StalledCoordinatorDiskTest {
         new SplittableRandom(1).nextBytes(incompressible);
         cluster.put(0, new Content("a/b", incompressible), null, 1);
 
-        assertThat(cluster.eventCount(Event.WRITE_FORWARDED)).isOne();
-        assertThat(cluster.storedSiblings(0).values()).hasSize(2);
+        assertThat(cluster.eventCount(Event.WRITE_FORWARDED)).isEqualTo(2);
+assertThat(cluster.storedSiblings(0).values()).hasSize(2);
     }
 
     @Test

@@ -70,20 +70,7 @@ class RepairProcessesTest {
                                 .requireSuccess());
     }
 
-    /**
-     * With only W nodes in reach, a write can miss its quorum while one of them is slow. Sending it
-     * again adds at most an equal sibling.
-     */
-    private static void writeWithoutSpareNode(ApiClient client, String prefix, int keys) {
-        inParallel(keys, key -> await("the write succeeds", () -> tryWrite(client, prefix, key)));
-    }
-
-    private static boolean tryWrite(ApiClient client, String prefix, int key) {
-        Map<String, String> headers = Map.of("Content-Type", "text/plain");
-        int status = client.request("PUT", path(key), headers, value(prefix, key)).status();
-        assertThat(status).isIn(204, 503);
-        return status == 204;
-    }
+    
 
     private static String readReplica(PartitionableCluster cluster, int node, int key) {
         ApiClient.ApiResponse response =
@@ -169,8 +156,8 @@ class RepairProcessesTest {
                                     && !cluster.considersReachable(3, 1)
                                     && cluster.considersReachable(0, 1)
                                     && cluster.considersReachable(3, 2));
-            writeWithoutSpareNode(cluster.client(0), "left", keys);
-            writeWithoutSpareNode(cluster.client(3), "right", keys);
+            write(cluster.client(0), "left", keys);
+            write(cluster.client(3), "right", keys);
             inParallel(
                     keys,
                     key -> {
