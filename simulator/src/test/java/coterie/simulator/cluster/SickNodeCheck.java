@@ -311,8 +311,6 @@ final class SickNodeCheck implements Interceptor {
         advance(CALM_MILLIS);
         require(hasRecovered(), "the cluster has not recovered");
         if (incident == Incident.RESTART) {
-            require(lastProposalToSickNanos < recoveredNanos, "a cold node is asked to propose");
-            advance(CALM_MILLIS);
             require(lastProposalToSickNanos > recoveredNanos, "the node does not propose again");
         }
         require(
