@@ -2,6 +2,7 @@ package coterie.replication.strong;
 
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
+import coterie.ring.MemberState;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import java.util.ArrayDeque;
@@ -64,7 +65,10 @@ final class ProposerSelector {
                 && !membership.regionOf(node).equals(membership.regionOf(shard.self()));
     }
 
+    /** A leaving member is disconnected without notice, in the middle of its proposals. */
     private boolean isAvoided(NodeId node) {
-        return avoidedUntilNanos.containsKey(node) || !shard.peers().isAvailable(node);
+        return avoidedUntilNanos.containsKey(node)
+                || !shard.peers().isAvailable(node)
+                || shard.rings().metadata().membership().states().get(node) == MemberState.LEAVING;
     }
 }
