@@ -35,8 +35,8 @@ final class MissedVotes {
     }
 
     void add(Key key, NodeId replica, long sentAtNanos) {
-        boolean isResponsive = replica.equals(shard.self()) || shard.isResponsive(replica);
-        if (!isResponsive || (waiting.size() == MAX_KEYS && !waiting.containsKey(key))) {
+        if (!repair.canRepair(replica)
+                || (waiting.size() == MAX_KEYS && !waiting.containsKey(key))) {
             staleReplicas.add(key, replica, sentAtNanos);
             return;
         }

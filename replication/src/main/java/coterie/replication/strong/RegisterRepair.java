@@ -1,5 +1,6 @@
 package coterie.replication.strong;
 
+import coterie.replication.api.Health;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.Acceptor;
@@ -12,6 +13,7 @@ import coterie.replication.strong.register.RegisterState;
 import coterie.replication.strong.transaction.TransactionCleanup;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
+import coterie.ring.NodeId;
 import coterie.storage.RegisterRowUpdate;
 import coterie.storage.RegisterUpdateListener;
 import java.util.Collections;
@@ -93,6 +95,12 @@ final class RegisterRepair {
                                     .orElse(Ballot.NONE);
                     repairUntilConsistent(key, newest, replies, 0, onDone);
                 });
+    }
+
+    /** A full disk responds, but would reject the vote of every round. */
+    boolean canRepair(NodeId replica) {
+        return (replica.equals(shard.self()) || shard.isResponsive(replica))
+                && shard.healthOf(replica) != Health.DISK_FULL;
     }
 
     private void repairUntilConsistent(

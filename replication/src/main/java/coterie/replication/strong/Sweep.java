@@ -252,7 +252,7 @@ final class Sweep {
 
     private void onCompareReply(
             NodeId peer, Set<Key> sentKeys, RegisterReply.@Nullable StaleKeys reply) {
-        if (reply != null) {
+        if (reply != null && (reply.keys().isEmpty() || repair.canRepair(peer))) {
             reply.keys().stream()
                     .filter(sentKeys::contains)
                     .forEach(onUnfinishedKey.andThen(key -> repair(key, false, peer)));

@@ -7,6 +7,7 @@ import coterie.replication.api.Health;
 import coterie.replication.membership.JoinCodec;
 import coterie.replication.membership.JoinHandler;
 import coterie.replication.membership.JoinRequest;
+import coterie.replication.shard.Event;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RingSettings;
 import coterie.replication.transport.message.Message;
@@ -200,6 +201,9 @@ final class SickNodeCheck implements Interceptor {
                 faultTimesNanos.add(now());
                 fillDisks(sick);
                 expectThroughout(Health.DISK_FULL);
+                require(
+                        cluster.eventCounts().get(Event.STRONG_ROUND) < 2 * load.strongWriteCount(),
+                        "strong keys are repaired in vain");
                 sick.clearDiskFaults();
             }
             case FREEZE -> freeze(INCIDENT_MILLIS);

@@ -172,6 +172,10 @@ final class SteadyLoad {
         return samples;
     }
 
+    long strongWriteCount() {
+        return samples.stream().filter(sample -> sample.request().type().isStrongWrite()).count();
+    }
+
     private void sendNext() {
         Node node = pick(readyProcesses.get()).node();
         Type type = pick(TYPES);
