@@ -1,8 +1,8 @@
 package coterie.http;
 
-import coterie.replication.api.Health;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.api.Health;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -18,20 +18,20 @@ class RoutingHeadersTest {
     }
 
     @Test
-void unhealthyNodeSaysSoInEveryResponseAndFailsOnlyTheStricterCheck() {
-assertThat(api.request("GET", "/v1/kv/b/k").header("Coterie-Health")).isNull();
-assertThat(api.request("GET", "/health/ready?healthy=true").status()).isEqualTo(200);
+    void unhealthyNodeSaysSoInEveryResponseAndFailsOnlyTheStricterCheck() {
+        assertThat(api.request("GET", "/v1/kv/b/k").header("Coterie-Health")).isNull();
+        assertThat(api.request("GET", "/health/ready?healthy=true").status()).isEqualTo(200);
 
-api.store.health = Health.CUT_OFF;
+        api.store.health = Health.CUT_OFF;
 
-assertThat(api.request("GET", "/v1/kv/b/k").header("Coterie-Health")).isEqualTo("cut-off");
-assertThat(api.request("GET", "/health/ready").status()).isEqualTo(200);
-assertThat(api.request("GET", "/health/ready?healthy=true").status()).isEqualTo(503);
-assertThat(api.request("GET", "/health/ready?healthy=yes").status()).isEqualTo(400);
-}
+        assertThat(api.request("GET", "/v1/kv/b/k").header("Coterie-Health")).isEqualTo("cut-off");
+        assertThat(api.request("GET", "/health/ready").status()).isEqualTo(200);
+        assertThat(api.request("GET", "/health/ready?healthy=true").status()).isEqualTo(503);
+        assertThat(api.request("GET", "/health/ready?healthy=yes").status()).isEqualTo(400);
+    }
 
-@Test
-void aRequestForAnotherClusterIsRejected() {
+    @Test
+    void aRequestForAnotherClusterIsRejected() {
         String id = api.request("GET", "/v1/cluster").json().path("cluster").asText();
         for (String path :
                 List.of(

@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  * supersedes the entries with the same identity. The context returned to the client excludes those
  * new dots.
  *
- * @param readSiblings the result of the read that precedes some updates, or {@link
- *     Siblings#NONE}. The siblings are merged in, because merging only their context would remove
- *     every entry that this replica lacks
+ * @param readSiblings the result of the read that precedes some updates, or {@link Siblings#NONE}.
+ *     The siblings are merged in, because merging only their context would remove every entry that
+ *     this replica lacks
  * @param context the client's context, to which removals are limited, or null
  * @param writtenAtMillis the coordinator's clock
  * @param replicaCount the request's N

@@ -28,6 +28,14 @@ public record PendingRepair(PartitionId partition, NodeId peer, Reason reason)
                     .thenComparing(PendingRepair::reason)
                     .thenComparing(PendingRepair::peer);
 
+    /**
+     * A possible data loss that is recorded without knowing the ring. Like any repair with a node
+     * that is no replica, it is replaced by repairs with all current replicas.
+     */
+    public static PendingRepair withUnknownPeer(PartitionId partition) {
+        return new PendingRepair(partition, new NodeId("unknown-peer"), Reason.POSSIBLE_DATA_LOSS);
+    }
+
     /** Orders by partition, reason and peer. */
     @Override
     public int compareTo(PendingRepair other) {

@@ -87,8 +87,8 @@ public record PrefixDeleteRoute(
                     page.coverage,
                     timeoutNanos,
                     outcome ->
-                            page.exchange.runOnEventLoop(() ->
-                                    listener.accept(page.onOutcome(key, outcome))));
+                            page.exchange.runOnEventLoop(
+                                    () -> listener.accept(page.onOutcome(key, outcome))));
         }
 
         @Override

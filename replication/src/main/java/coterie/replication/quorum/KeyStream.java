@@ -1,23 +1,23 @@
 package coterie.replication.quorum;
 
-import java.util.ArrayDeque;
-import java.util.Arrays;
-import coterie.replication.shard.CallFailure;
-import java.util.function.Consumer;
-import java.util.Deque;
-import coterie.replication.shard.Event;
-import coterie.ring.Key;
-import coterie.storage.KeyRange;
+import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.ListRequest;
-import coterie.ring.NodeId;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
+import coterie.replication.shard.CallFailure;
+import coterie.replication.shard.Event;
 import coterie.replication.shard.PeerMonitor;
+import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
-import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.RegisterReply.Listed;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.KeyRange;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One replica's remaining keys of a partition, with one page buffered. If the replica fails or
@@ -52,7 +52,8 @@ final class KeyStream {
     /** At most once for each page, so that slow replicas do not take turns for ever. */
     private boolean hasBypassed;
 
-    KeyStream(ListOperation<?> listing, ShardContext shard, ListRequest request, StreamGroup group) {
+    KeyStream(
+            ListOperation<?> listing, ShardContext shard, ListRequest request, StreamGroup group) {
         this.listing = listing;
         this.shard = shard;
         this.request = request;
@@ -89,15 +90,20 @@ final class KeyStream {
         return withRuns && hasKeys() && head().isEndOfRun();
     }
 
-    /** Whether the page is so late that its replicas, rather than the amount of work, are to blame. */
+    /**
+     * Whether the page is so late that its replicas, rather than the amount of work, are to blame.
+     */
     boolean isStuck() {
-        return isAwaitingPage() && shard.environment().nanos() - awaitedSinceNanos >= PeerMonitor.fallbackDelayNanos(request.timeoutNanos());
+        return isAwaitingPage()
+                && shard.environment().nanos() - awaitedSinceNanos
+                        >= PeerMonitor.fallbackDelayNanos(request.timeoutNanos());
     }
 
     /**
      * Removes the head, and fetches the next page if necessary.
      *
-     * @param wasDeleted whether another replica has a newer delete, so this one may have missed many
+     * @param wasDeleted whether another replica has a newer delete, so this one may have missed
+     *     many
      */
     void advance(boolean wasDeleted) {
         byte[] key = page.removeFirst().key();
@@ -140,7 +146,15 @@ final class KeyStream {
         group.recordState(node, ReplicaState.TIMEOUT);
         listing.requestPage(
                 node,
-                id -> new PeerRequest.ListKeys(id, shard.epoch(), group.partition, request.bucket(), request.prefix(), resumeAfter, withRuns ? limit : expansionLimit),
+                id ->
+                        new PeerRequest.ListKeys(
+                                id,
+                                shard.epoch(),
+                                group.partition,
+                                request.bucket(),
+                                request.prefix(),
+                                resumeAfter,
+                                withRuns ? limit : expansionLimit),
                 withRuns,
                 ifStillAwaited(this::onPage),
                 ifStillAwaited(failure -> onFailure(node, failure)));
@@ -181,7 +195,8 @@ final class KeyStream {
         group.recordState(node, failure.state());
         // The spares come first, because a replica with a failed disk rejects for ever.
         Consumer<Boolean> switchReplica = ifStillAwaited(this::switchReplica);
-        if (rejection != null && listing.tryRetryLater(rejection, () -> switchReplica.accept(true))) {
+        if (rejection != null
+                && listing.tryRetryLater(rejection, () -> switchReplica.accept(true))) {
             wasRejected = true;
         } else {
             switchReplica(false);
@@ -192,27 +207,32 @@ final class KeyStream {
     void checkReplica() {
         NodeId node = replica;
         if (node != null && listing.awaits(this) && !tryBypass(false)) {
-            shard.peers().probe(node, group.partition, ifStillAwaited(state -> tryBypass(state == ReplicaState.TIMEOUT)));
+            shard.peers()
+                    .probe(
+                            node,
+                            group.partition,
+                            ifStillAwaited(state -> tryBypass(state == ReplicaState.TIMEOUT)));
         }
     }
 
     private boolean tryBypass(boolean hasMissedProbe) {
         NodeId node = Objects.requireNonNull(replica);
-boolean isStalled = hasMissedProbe || !shard.isResponsive(node) || (wasRejected && isStuck());
-if (listing.mayContinueWith(group.plan, group.responses(), isStalled)) {
-// It can still replace a replica that fails later.
-group.spares.add(leaveReplica());
-end();
-return true;
-}
-boolean isLate = (isStalled || isStuck()) && !hasBypassed;
-if (hasResponsiveSpare() && (isLate || !shard.isResponsive(node))) {
-hasBypassed = true;
-switchReplica(true);
-return true;
-}
-return false;
-}
+        boolean isStalled =
+                hasMissedProbe || !shard.isResponsive(node) || (wasRejected && isStuck());
+        if (listing.mayContinueWith(group.plan, group.responses(), isStalled)) {
+            // It can still replace a replica that fails later.
+            group.spares.add(leaveReplica());
+            end();
+            return true;
+        }
+        boolean isLate = (isStalled || isStuck()) && !hasBypassed;
+        if (hasResponsiveSpare() && (isLate || !shard.isResponsive(node))) {
+            hasBypassed = true;
+            switchReplica(true);
+            return true;
+        }
+        return false;
+    }
 
     private boolean hasResponsiveSpare() {
         return group.spares.stream().anyMatch(shard::isResponsive);

@@ -1,8 +1,8 @@
 package coterie.replication.quorum;
 
 import coterie.replication.api.Coverage;
-import coterie.ring.NodeId;
 import coterie.replication.api.QuorumSpec;
+import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import java.util.List;
 import java.util.Map;

@@ -156,7 +156,10 @@ public sealed interface PrefixDelete {
             }
 
             private void read(
-                    ReplicaCount r, Quorum.@Nullable Kind kind, long nanos, Consumer<Failure> onFailure) {
+                    ReplicaCount r,
+                    Quorum.@Nullable Kind kind,
+                    long nanos,
+                    Consumer<Failure> onFailure) {
                 store.get(
                         new GetRequest(key, null, page.n(), r, kind, nanos),
                         outcome -> {
@@ -180,7 +183,11 @@ public sealed interface PrefixDelete {
                 } else {
                     // A fallback may merely have overtaken a primary.
                     Coverage partial = coverage.and(Coverage.PARTIAL);
-                    read(minR, Quorum.Kind.LOCAL, remainingNanos.getAsLong() / 3, _ -> write(read, partial));
+                    read(
+                            minR,
+                            Quorum.Kind.LOCAL,
+                            remainingNanos.getAsLong() / 3,
+                            _ -> write(read, partial));
                 }
             }
 

@@ -1,19 +1,19 @@
 package coterie.replication.quorum;
 
+import coterie.replication.api.Failure;
+import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.quorum.DeletedKeyCheck.DisputedKey;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.Target;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import coterie.replication.quorum.DeletedKeyCheck.DisputedKey;
-import coterie.replication.api.Failure;
-import coterie.ring.Key;
 import java.util.List;
 import java.util.Map;
-import coterie.ring.NodeId;
-import org.jspecify.annotations.Nullable;
-import coterie.ring.PartitionId;
-import coterie.replication.api.Failure.ReplicaState;
-import coterie.ring.Target;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** The streams with which a listing reads one preference list of a partition. */
 final class StreamGroup {
@@ -62,11 +62,15 @@ final class StreamGroup {
                 nodes.add(omittingCount++, node);
             }
         }
-        return omittingCount == 0 ? null : new DisputedKey(Key.of(bucket, key), nodes, omittingCount);
+        return omittingCount == 0
+                ? null
+                : new DisputedKey(Key.of(bucket, key), nodes, omittingCount);
     }
 
     Failure quorumNotMet() {
-        responses().forEach((node, isVerified) -> recordState(node, isVerified ? ReplicaState.OK : ReplicaState.UNVERIFIED));
+        responses()
+                .forEach((node, isVerified) ->
+                        recordState(node, isVerified ? ReplicaState.OK : ReplicaState.UNVERIFIED));
         return round.quorumNotMet(Failure.Outcome.NOTHING_DONE);
     }
 }

@@ -1,31 +1,31 @@
 package coterie.replication.quorum;
 
 import coterie.replication.api.BucketProperties;
-import coterie.storage.version.CausalContext;
-import coterie.storage.Change;
-import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.storage.CoordinatedWrite;
 import coterie.replication.api.Failure;
-import coterie.storage.HybridClock;
 import coterie.replication.api.KeyWrite;
-import coterie.storage.map.MapUpdate;
-import coterie.storage.MapWrite;
-import coterie.storage.Merge;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import coterie.replication.shard.PeerMonitor;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
-import coterie.storage.ReplicatedRecord;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.shard.PeerMonitor;
 import coterie.replication.shard.ShardContext;
+import coterie.ring.Target;
+import coterie.storage.Change;
+import coterie.storage.CoordinatedWrite;
+import coterie.storage.HybridClock;
+import coterie.storage.MapWrite;
+import coterie.storage.Merge;
+import coterie.storage.ReplicatedRecord;
+import coterie.storage.map.MapUpdate;
+import coterie.storage.version.CausalContext;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
-import coterie.ring.Target;
 import coterie.storage.version.Value;
-import coterie.replication.api.WriteOutcome;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * This node's attempt to coordinate a write. It turns the request into an update of the local
@@ -59,7 +59,13 @@ final class WriteAttempt {
      * @param self this node, as a primary or as the fallback for one
      * @param patienceNanos how long the storage may take to apply the write, or 0 for no limit
      */
-    WriteAttempt(Coordinator coordinator, PutRequest request, QuorumSpec quorum, Target self, long patienceNanos, Listener listener) {
+    WriteAttempt(
+            Coordinator coordinator,
+            PutRequest request,
+            QuorumSpec quorum,
+            Target self,
+            long patienceNanos,
+            Listener listener) {
         this.coordinator = coordinator;
         this.shard = coordinator.shard();
         this.request = request;
@@ -86,7 +92,12 @@ final class WriteAttempt {
     private void put(Value value) {
         WriteOperation operation = newOperation();
         if (isLastWriteWins() && !self.isPrimary()) {
-            shard.engine().readWithHints(request.key(), hints -> operation.start(toWrite(value, hints.siblings()), Siblings.NONE));
+            shard.engine()
+                    .readWithHints(
+                            request.key(),
+                            hints ->
+                                    operation.start(
+                                            toWrite(value, hints.siblings()), Siblings.NONE));
             return;
         }
         if (readSiblings != null) {
@@ -131,20 +142,26 @@ final class WriteAttempt {
         boolean isUnread = readSiblings == null;
         if (update.needsClusterTime() && lacksClusterTime()) {
             listener.onEnded(Failure.NotReady.NO_CLUSTER_TIME);
-        } else if (isUnread && (update.hasRemovals() || request.context() != null || quorum.kind() == Quorum.Kind.SESSION)) {
+        } else if (isUnread
+                && (update.hasRemovals()
+                        || request.context() != null
+                        || quorum.kind() == Quorum.Kind.SESSION)) {
             read();
         } else if (isUnread && update.expiresAtMillis().isPresent()) {
             catchUp();
         } else {
             MapWrite write =
                     new MapWrite(
-                            update, Objects.requireNonNullElse(readSiblings, Siblings.NONE),
+                            update,
+                            Objects.requireNonNullElse(readSiblings, Siblings.NONE),
                             request.context(),
                             shard.environment().wallMillis(),
                             quorum.maxReplicaCount(),
                             shard.clusterClock().millis(),
                             shard.clusterClock().upperBoundMillis(),
-                            shard.rings().metadata().supports(ClusterVersion.V0_4) ? MapUpdate.MAX_ENTRIES : MapWrite.NO_BLOCKS);
+                            shard.rings().metadata().supports(ClusterVersion.V0_4)
+                                    ? MapUpdate.MAX_ENTRIES
+                                    : MapWrite.NO_BLOCKS);
             newOperation().start(write, write.readSiblings());
         }
     }
@@ -162,7 +179,9 @@ final class WriteAttempt {
                         restore.mapExpiresAtMillis(),
                         Objects.requireNonNullElse(request.context(), CausalContext.EMPTY),
                         coordinator.prunedEntries().forKey(request.key()),
-                        isMap ? shard.clusterClock().upperBoundMillis() : shard.environment().wallMillis(),
+                        isMap
+                                ? shard.clusterClock().upperBoundMillis()
+                                : shard.environment().wallMillis(),
                         quorum.maxReplicaCount(),
                         shard.clusterClock().millis());
         newOperation().start(write, Siblings.NONE);
@@ -176,7 +195,9 @@ final class WriteAttempt {
                         && outcome instanceof WriteOutcome.Rejected(Change.WrongType _);
         if (mayBeOutdated && request.action() instanceof KeyWrite.UpdateMap) {
             catchUp();
-        } else if (mayBeOutdated && request.action() instanceof KeyWrite.Store && request.context() != null) {
+        } else if (mayBeOutdated
+                && request.action() instanceof KeyWrite.Store
+                && request.context() != null) {
             read();
         } else {
             listener.onEnded(outcome);
@@ -185,15 +206,22 @@ final class WriteAttempt {
 
     /** Reads as a client would, and fails without R replies. */
     private void read() {
-        coordinator.read(request.precedingRead(request.context(), quorum, remainingNanos()), readQuorum(null), this::onRead);
+        coordinator.read(
+                request.precedingRead(request.context(), quorum, remainingNanos()),
+                readQuorum(null),
+                this::onRead);
     }
 
     /** Reads a majority. A write that needs no majority itself continues with fewer replies. */
     private void catchUp() {
         boolean needsMajority = quorum.resolve(memberCount()).isStrictMajority();
-        long timeoutNanos = needsMajority ? remainingNanos() : PeerMonitor.fallbackDelayNanos(remainingNanos());
+        long timeoutNanos =
+                needsMajority ? remainingNanos() : PeerMonitor.fallbackDelayNanos(remainingNanos());
         coordinator
-                .newRead(request.precedingRead(null, quorum, timeoutNanos), readQuorum(ReplicaCount.Symbolic.QUORUM), this::onRead)
+                .newRead(
+                        request.precedingRead(null, quorum, timeoutNanos),
+                        readQuorum(ReplicaCount.Symbolic.QUORUM),
+                        this::onRead)
                 .startBeforeWrite((siblings, failure) -> {
                     if (needsMajority) {
                         listener.onEnded(failure);
@@ -220,7 +248,13 @@ final class WriteAttempt {
     }
 
     private WriteOperation newOperation() {
-        return new WriteOperation(coordinator, request.withTimeout(remainingNanos()), self, quorum, isLastWriteWins(), this::onOutcome)
+        return new WriteOperation(
+                        coordinator,
+                        request.withTimeout(remainingNanos()),
+                        self,
+                        quorum,
+                        isLastWriteWins(),
+                        this::onOutcome)
                 .prepare(patienceNanos, () -> listener.onEnded(null));
     }
 
@@ -237,7 +271,8 @@ final class WriteAttempt {
     }
 
     private boolean isLastWriteWins() {
-        return bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS && !(request.action() instanceof KeyWrite.UpdateMap);
+        return bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS
+                && !(request.action() instanceof KeyWrite.UpdateMap);
     }
 
     private boolean lacksClusterTime() {

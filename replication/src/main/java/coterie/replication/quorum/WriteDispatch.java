@@ -1,37 +1,38 @@
 package coterie.replication.quorum;
 
-import java.util.ArrayList;
-import coterie.replication.shard.Availability;
-import java.util.function.Consumer;
-import coterie.ring.Epoch;
-import coterie.replication.shard.Event;
 import coterie.replication.api.Failure;
-import java.util.List;
-import coterie.ring.NodeId;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import coterie.replication.shard.Operation;
-import coterie.replication.shard.PeerMonitor;
-import coterie.replication.transport.message.PeerReply;
-import coterie.replication.shard.PendingCalls;
-import coterie.ring.PreferenceList;
+import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.QuorumSpec;
-import coterie.replication.api.Failure.ReplicaState;
-import coterie.ring.Target;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.shard.Availability;
+import coterie.replication.shard.Event;
+import coterie.replication.shard.Operation;
+import coterie.replication.shard.PeerMonitor;
+import coterie.replication.shard.PendingCalls;
+import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.WriteRequest;
+import coterie.ring.Epoch;
+import coterie.ring.NodeId;
+import coterie.ring.PreferenceList;
+import coterie.ring.Target;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the coordinator of a write, on the node that has received it.
  *
- * <p>The candidates are the key's primaries, the most available first. This node may be one of them,
- * or else the fallback that comes after all responsive ones. One candidate at a time makes a {@link
- * WriteAttempt}, which ends as <em>done</em>, <em>not applied</em> or <em>unknown</em>. Only
+ * <p>The candidates are the key's primaries, the most available first. This node may be one of
+ * them, or else the fallback that comes after all responsive ones. One candidate at a time makes a
+ * {@link WriteAttempt}, which ends as <em>done</em>, <em>not applied</em> or <em>unknown</em>. Only
  * <em>not applied</em> continues with the next candidate, so a write never gets two dots.
  *
  * <p>A write that is sent to a frozen peer has an unknown outcome. To make that rare, a peer is
- * probed first, unless it has just replied. If the probe is late, the next candidate is probed too, and the first to reply gets the write.
+ * probed first, unless it has just replied. If the probe is late, the next candidate is probed too,
+ * and the first to reply gets the write.
  */
 final class WriteDispatch extends Operation<WriteOutcome>
         implements PendingCalls.ReplyHandler<PeerReply.ForwardReply> {
@@ -59,7 +60,11 @@ final class WriteDispatch extends Operation<WriteOutcome>
         REMOTE_ATTEMPT
     }
 
-    WriteDispatch(Coordinator coordinator, PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
+    WriteDispatch(
+            Coordinator coordinator,
+            PutRequest request,
+            QuorumSpec quorum,
+            Consumer<WriteOutcome> listener) {
         super(coordinator.shard(), request.timeoutNanos(), request.trace(), listener);
         this.coordinator = coordinator;
         this.peers = shard().peers();
@@ -73,7 +78,8 @@ final class WriteDispatch extends Operation<WriteOutcome>
         if (isPrimary && !candidates.contains(shard().self())) {
             candidates.addFirst(shard().self());
         }
-        this.mayFallBack = !isPrimary && WritePlan.mayCoordinateAsFallback(shard(), request, quorum);
+        this.mayFallBack =
+                !isPrimary && WritePlan.mayCoordinateAsFallback(shard(), request, quorum);
         this.patienceNanos = Math.min(peers.storageBypassDelayNanos(), maxPatienceNanos());
     }
 
@@ -113,7 +119,8 @@ final class WriteDispatch extends Operation<WriteOutcome>
     private @Nullable NodeId nextCandidate() {
         NodeId best = null;
         for (NodeId node : candidates) {
-            if (!probed.contains(node) && (best == null || availabilityOf(node).isBetterThan(availabilityOf(best)))) {
+            if (!probed.contains(node)
+                    && (best == null || availabilityOf(node).isBetterThan(availabilityOf(best)))) {
                 best = node;
             }
         }
@@ -122,7 +129,9 @@ final class WriteDispatch extends Operation<WriteOutcome>
 
     private Availability availabilityOf(NodeId node) {
         Availability availability = peers.availabilityOf(node);
-        return availability == Availability.AVAILABLE && late.contains(node) ? Availability.DEGRADED : availability;
+        return availability == Availability.AVAILABLE && late.contains(node)
+                ? Availability.DEGRADED
+                : availability;
     }
 
     private boolean isAnyResponsive(List<NodeId> nodes) {
@@ -135,9 +144,9 @@ final class WriteDispatch extends Operation<WriteOutcome>
      */
     private long nextPatienceNanos() {
         if (!quorum.isSloppy() && round.quorum().required() == round.quorum().n()) {
-return 0; // any other coordinator would wait for the same storage
-}
-for (NodeId other : candidates) {
+            return 0; // any other coordinator would wait for the same storage
+        }
+        for (NodeId other : candidates) {
             if (shard().canSendTo(other) && patienceNanos <= maxPatienceNanos()) {
                 return patienceNanos;
             }
@@ -176,13 +185,14 @@ for (NodeId other : candidates) {
         }
         round = round.withState(Target.primary(peer), ReplicaState.PENDING);
         probed.add(peer);
-        peers.probe(peer, shard().rings().partitionOf(request.key()), state -> onProbed(peer, state));
+        peers.probe(
+                peer, shard().rings().partitionOf(request.key()), state -> onProbed(peer, state));
         NodeId next = nextCandidate();
-if (next == null) {
-schedule(PeerMonitor.UNRESPONSIVE_AFTER_NANOS, this::advance);
-} else if (peers.isAvailable(next) && !late.contains(next)) {
-schedule(peers.hedgeDelayNanos(peer), this::advance);
-}
+        if (next == null) {
+            schedule(PeerMonitor.UNRESPONSIVE_AFTER_NANOS, this::advance);
+        } else if (peers.isAvailable(next) && !late.contains(next)) {
+            schedule(peers.hedgeDelayNanos(peer), this::advance);
+        }
     }
 
     private void onProbed(NodeId peer, ReplicaState state) {
@@ -212,7 +222,10 @@ schedule(peers.hedgeDelayNanos(peer), this::advance);
         Long latestMillis = request.latestWriteMillis();
         if (isPrimary) {
             // Keeps the write times of this shard's clients in order.
-            latestMillis = coordinator.clock().minTimestamp(shard().environment().wallMillis(), latestMillis);
+            latestMillis =
+                    coordinator
+                            .clock()
+                            .minTimestamp(shard().environment().wallMillis(), latestMillis);
         }
         return new WriteRequest.ForwardWrite(
                 id,
@@ -230,10 +243,15 @@ schedule(peers.hedgeDelayNanos(peer), this::advance);
 
     @Override
     public void onReply(NodeId from, PeerReply.ForwardReply reply) {
-        if (isPrimary && reply.outcome() instanceof WriteOutcome.Written(_, _, Long millis, _, _) && millis != null) {
+        if (isPrimary
+                && reply.outcome() instanceof WriteOutcome.Written(_, _, Long millis, _, _)
+                && millis != null) {
             coordinator.clock().recordIssued(millis);
         }
-        tracer().recordReply(from, Objects.requireNonNullElse(reasonIfNotApplied(reply.outcome()), ReplicaState.OK));
+        tracer().recordReply(
+                        from,
+                        Objects.requireNonNullElse(
+                                reasonIfNotApplied(reply.outcome()), ReplicaState.OK));
         onOutcome(from, reply.outcome());
     }
 
@@ -260,7 +278,9 @@ schedule(peers.hedgeDelayNanos(peer), this::advance);
             case Failure.Overloaded _ -> ReplicaState.OVERLOADED;
             case Failure.NotReady _ -> ReplicaState.NOT_READY;
             case Failure.NoLease _ -> ReplicaState.NO_LEASE;
-            case Failure.QuorumNotMet failure when failure.outcome() == Failure.Outcome.NOTHING_DONE -> ReplicaState.FAILED;
+            case Failure.QuorumNotMet failure
+                    when failure.outcome() == Failure.Outcome.NOTHING_DONE ->
+                    ReplicaState.FAILED;
             default -> null;
         };
     }
@@ -323,7 +343,8 @@ schedule(peers.hedgeDelayNanos(peer), this::advance);
 
     private void restart() {
         endWithoutResult();
-        new WriteDispatch(coordinator, request.withTimeout(remainingNanos()), quorum, listener()).advance();
+        new WriteDispatch(coordinator, request.withTimeout(remainingNanos()), quorum, listener())
+                .advance();
     }
 
     @Override
@@ -331,7 +352,10 @@ schedule(peers.hedgeDelayNanos(peer), this::advance);
         if (stage != Stage.LOCAL_ATTEMPT) {
             shard().recordEvent(Event.REQUEST_TIMED_OUT);
             round = round.markPendingTimedOut();
-            finish(stage == Stage.REMOTE_ATTEMPT ? round.quorumNotMet(Failure.Outcome.UNKNOWN) : notApplied());
+            finish(
+                    stage == Stage.REMOTE_ATTEMPT
+                            ? round.quorumNotMet(Failure.Outcome.UNKNOWN)
+                            : notApplied());
         }
     }
 

@@ -1,18 +1,18 @@
 package coterie.replication.shard;
 
-import java.util.HashMap;
-import java.util.Map;
 import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.replication.transport.message.PeerRequest;
+import java.util.HashMap;
+import java.util.Map;
 
 /**
  * Recognises the forwarded writes that may have waited through a pause of this node. Their clients
  * may long have continued elsewhere, and an old write would undo their newer ones.
  *
- * <p>A request carries no time, but each shard of a peer sends in order. What follows its reply to a
- * new probe was therefore sent after the pause. What precedes it is refused, and a sender that is
+ * <p>A request carries no time, but each shard of a peer sends in order. What follows its reply to
+ * a new probe was therefore sent after the pause. What precedes it is refused, and a sender that is
  * still waiting tries again.
  */
 final class BacklogFilter {

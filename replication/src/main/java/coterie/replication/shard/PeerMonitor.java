@@ -1,17 +1,17 @@
 package coterie.replication.shard;
 
-import java.util.ArrayList;
-import java.util.function.Consumer;
-import java.util.HashMap;
+import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Health;
 import coterie.replication.api.KeyWrite;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import coterie.ring.NodeId;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import coterie.ring.PartitionId;
-import coterie.replication.transport.message.PeerRequest;
-import coterie.replication.api.Failure.ReplicaState;
 
 /**
  * Judges the members for one shard, from connections and gossip, from the health that they report,
@@ -30,7 +30,9 @@ public final class PeerMonitor {
     /** A peer is unresponsive after a request has waited this long without any reply from it. */
     public static final long UNRESPONSIVE_AFTER_NANOS = 500_000_000L;
 
-    /** A reply is then assumed lost, because the transport would have closed a silent connection. */
+    /**
+     * A reply is then assumed lost, because the transport would have closed a silent connection.
+     */
     static final long REPLY_LOST_AFTER_NANOS = 6_000_000_000L;
 
     private static final long STALE_NANOS = 1_000_000_000L;
@@ -85,7 +87,8 @@ public final class PeerMonitor {
         Health health = node.routingHealthOf(member);
         if (!node.isReachable(member)
                 || health.isDiskUnusable()
-                || (state.isReplyPending && state.silenceNanos(now()) >= UNRESPONSIVE_AFTER_NANOS)) {
+                || (state.isReplyPending
+                        && state.silenceNanos(now()) >= UNRESPONSIVE_AFTER_NANOS)) {
             return Availability.UNRESPONSIVE;
         }
         return health == Health.HEALTHY ? Availability.AVAILABLE : Availability.DEGRADED;
@@ -121,7 +124,8 @@ public final class PeerMonitor {
     }
 
     private long cost(NodeId member, long now) {
-        long cost = availabilityOf(member).compareTo(Availability.AVAILABLE) * REPLY_LOST_AFTER_NANOS;
+        long cost =
+                availabilityOf(member).compareTo(Availability.AVAILABLE) * REPLY_LOST_AFTER_NANOS;
         if (member.equals(node.self())) {
             return cost;
         }
@@ -179,8 +183,6 @@ public final class PeerMonitor {
         }
     }
 
-    
-
     /**
      * Records that the peer has lost or missed writes. Its next replies are probably stale too, and
      * each would cost a read another round trip and a repair.
@@ -219,8 +221,8 @@ public final class PeerMonitor {
         PeerState state = stateOf(peer);
         state.hasReplied = true;
         state.lastReplyNanos = now;
-state.isReplyPending = false;
-state.notifyProbeListeners(ReplicaState.OK);
+        state.isReplyPending = false;
+        state.notifyProbeListeners(ReplicaState.OK);
     }
 
     void onConnected(NodeId peer) {

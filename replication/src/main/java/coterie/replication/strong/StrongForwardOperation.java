@@ -183,10 +183,10 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
             return;
         }
         if (reply.outcome() instanceof Failure.Overloaded && !candidates.isEmpty()) {
-abandonCandidate(from, ReplicaState.OVERLOADED);
-return;
-}
-tracer().recordReply(from, ReplicaState.OK);
+            abandonCandidate(from, ReplicaState.OVERLOADED);
+            return;
+        }
+        tracer().recordReply(from, ReplicaState.OK);
         finish(
                 reply.outcome() instanceof Failure && mayHaveBeenApplied()
                         ? quorumFailure()

@@ -19,6 +19,7 @@ import coterie.replication.shard.ExpiryLoop;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.AcceptorRequest;
 import coterie.replication.strong.register.PartitionState;
+import coterie.replication.strong.register.RegisterCodec;
 import coterie.replication.strong.transaction.TransactionEnvironment;
 import coterie.replication.strong.transaction.Transactions;
 import coterie.replication.transport.message.PeerReply;
@@ -28,6 +29,9 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.Stamp;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.version.Value;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -354,6 +358,17 @@ public final class StrongShard {
         @Override
         public void checkPartitionRow(PartitionId partition) {
             partitions.checkPartitionRow(partition);
+        }
+    }
+
+    /** The expiry of a register row's content, which a salvage may not have been able to verify. */
+    public static long expiryOfRegister(byte[] content) {
+        try {
+            Input in = new Input(content);
+            in.skip(Long.BYTES);
+            return RegisterCodec.decodeRegister(in).state().expiresAtMillis();
+        } catch (MalformedException _) {
+            return Value.NEVER;
         }
     }
 }

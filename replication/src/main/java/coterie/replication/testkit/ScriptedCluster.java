@@ -9,6 +9,7 @@ import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.replication.shard.ShardDependencies;
+import coterie.replication.strong.StrongShard;
 import coterie.replication.strong.rollback.RollbackInputs;
 import coterie.replication.strong.rollback.RunHistory;
 import coterie.replication.transport.message.Message;
@@ -19,6 +20,7 @@ import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
+import coterie.ring.Partitioner;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.storage.Merge;
@@ -31,11 +33,13 @@ import coterie.storage.Update;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
+import coterie.storage.core.Salvage;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.testkit.SimulatedShard;
 import coterie.storage.testkit.VirtualTime;
 import coterie.storage.version.Siblings;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -218,9 +222,19 @@ public final class ScriptedCluster {
         runHistories.remove(id(name));
     }
 
-    /** Replaces a stopped node's shard with an empty one, and keeps its other files. */
-    public void setShardAside(String name) {
-        disks.remove(id(name));
+    /** Salvages a stopped node's shard. */
+    public Salvage.Result salvage(String name) throws IOException {
+        Partitioner partitioner = membership().ring().partitioner();
+        return disk(name)
+                .salvage(
+                        new Salvage.Shard(
+                                partitioner,
+                                partitioner.all(),
+                                storage,
+                                true,
+                                StrongShard::expiryOfRegister,
+                                time.wallMillis(),
+                                new SplittableRandom(time.scheduledCount())));
     }
 
     /** Corrupts the node's record of the key, or its register if there is no record. */

@@ -1,11 +1,12 @@
 package coterie.replication.shard;
 
-import java.util.ArrayList;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import coterie.replication.testkit.FakeEnvironment;
+import coterie.storage.testkit.VirtualTime;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import coterie.storage.testkit.VirtualTime;
-import static org.assertj.core.api.Assertions.assertThat;
 
 class PauseDetectorTest {
 

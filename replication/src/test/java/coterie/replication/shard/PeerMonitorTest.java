@@ -1,14 +1,15 @@
 package coterie.replication.shard;
 
-import java.util.ArrayList;
-import java.util.List;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.ShardFixture;
+import coterie.replication.api.Failure.ReplicaState;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.ShardFixture;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
 
 class PeerMonitorTest {
 

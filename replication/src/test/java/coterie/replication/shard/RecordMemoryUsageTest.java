@@ -266,10 +266,10 @@ class RecordMemoryUsageTest {
         put(ReplicaCount.Symbolic.ALL);
 
         leaveMemoryFor(0);
-// The other replica is a candidate until it proves unresponsive.
-fixture.advanceMillis(PeerMonitor.UNRESPONSIVE_AFTER_NANOS / 1_000_000 + 100);
+        // The other replica is a candidate until it proves unresponsive.
+        fixture.advanceMillis(PeerMonitor.UNRESPONSIVE_AFTER_NANOS / 1_000_000 + 100);
 
-assertThat(writeOutcomes).containsExactly(Failure.Overloaded.OVERLOADED);
+        assertThat(writeOutcomes).containsExactly(Failure.Overloaded.OVERLOADED);
         assertThat(fixture.sentBy(ShardFixture.N1, WriteRequest.Replicate.class)).isEmpty();
     }
 

@@ -123,7 +123,7 @@ final class DiskDamageSimulation {
         cluster.advanceMillis(2_000);
         if (cluster.engine(victim).corruption() != null) {
             cluster.crash(victim);
-            cluster.setShardAside(victim);
+            cluster.salvage(victim);
             start(victim);
         }
         cluster.advanceMillis(20_000);
@@ -140,11 +140,11 @@ final class DiskDamageSimulation {
         return cluster.disk(node).copy();
     }
 
-    private void start(String node) {
+    private void start(String node) throws IOException {
         try {
             StrongScriptedCluster.start(cluster, node);
         } catch (CorruptShardException _) {
-            cluster.setShardAside(node);
+            cluster.salvage(node);
             StrongScriptedCluster.start(cluster, node);
         }
     }

@@ -202,7 +202,8 @@ final class ResponseChecker {
                 return checkAcknowledged(written.context(), written.receipt());
             }
             if (outcome instanceof WriteOutcome.Rejected(Change.UnissuedDot reason)) {
-                violations.report(Rule.DOTS_ARE_UNIQUE, "'" + request + "' was rejected: " + reason);
+                violations.report(
+                        Rule.DOTS_ARE_UNIQUE, "'" + request + "' was rejected: " + reason);
             }
             if (meansNotApplied(outcome)) {
                 recordNotApplied(outcome);

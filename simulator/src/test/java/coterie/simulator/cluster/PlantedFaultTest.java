@@ -160,7 +160,9 @@ class PlantedFaultTest {
                         "cluster.COORDINATES_TWICE.delete",
                         MAX_SEEDS,
                         seed ->
-                                Simulation.run(Scenario.of(seed, 0, 0, PlantedFault.COORDINATES_TWICE))
+                                Simulation.run(
+                                                Scenario.of(
+                                                        seed, 0, 0, PlantedFault.COORDINATES_TWICE))
                                         .violations()
                                         .toString()
                                         .contains("more tombstones than deletes"));

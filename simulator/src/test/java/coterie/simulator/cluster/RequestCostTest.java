@@ -23,9 +23,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Counts the messages and syncs of each type of request in a healthy cluster, with N = 3 and R = W =
- * 2. A call is a request to another node, and its reply. Gossip, leases and sweeps do not count, nor do the
- * position reports that share a packet with a reply.
+ * Counts the messages and syncs of each type of request in a healthy cluster, with N = 3 and R = W
+ * = 2. A call is a request to another node, and its reply. Gossip, leases and sweeps do not count,
+ * nor do the position reports that share a packet with a reply.
  */
 class RequestCostTest implements Interceptor {
 
@@ -65,7 +65,9 @@ class RequestCostTest implements Interceptor {
         SplittableRandom random = new SplittableRandom(1);
         cluster =
                 SickNodeCheck.startCluster(
-                        SickNodeCheck.scenario(1, nodes, LatencyModel.STEADY, PlantedFault.NONE), random, this);
+                        SickNodeCheck.scenario(1, nodes, LatencyModel.STEADY, PlantedFault.NONE),
+                        random,
+                        this);
         load = new SteadyLoad(cluster, random, cluster::processes);
         // The first use of strong keys starts background work.
         var _ = prepare(Type.STRONG_GET, Quorum.Kind.STRICT, 0);
@@ -75,7 +77,8 @@ class RequestCostTest implements Interceptor {
     /** Returns a request for a new key, through the node at this place of its preference list. */
     private Request prepare(Type type, Quorum.Kind kind, int place) {
         Key key = Key.of(SteadyLoad.BUCKET, ("k" + keyCount++).getBytes(UTF_8));
-        Request request = new Request(type, kind, key, cluster.primaries(key, place + 1).get(place), 0);
+        Request request =
+                new Request(type, kind, key, cluster.primaries(key, place + 1).get(place), 0);
         load.prepare(request);
         cluster.scheduler().time().advanceMillis(SETTLE_MILLIS);
         return request;
@@ -115,7 +118,9 @@ class RequestCostTest implements Interceptor {
                     if (calls.size() > neededCalls(request, place)
                             || replies > calls.size()
                             || syncs > N * writeRounds(type)) {
-                        excesses.add("%s: %s, %d replies, %d syncs".formatted(request, calls, replies, syncs));
+                        excesses.add(
+                                "%s: %s, %d replies, %d syncs"
+                                        .formatted(request, calls, replies, syncs));
                     }
                 }
             }

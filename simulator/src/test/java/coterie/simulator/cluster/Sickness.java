@@ -48,6 +48,7 @@ enum Sickness {
     /** Whether the node must still count as a replica when a quorum needs it. */
     boolean servesAsReplica(SteadyLoad.Type type) {
         return this == SLOW
-                || (this == FULL && (type == SteadyLoad.Type.GET || type == SteadyLoad.Type.DELETE));
+                || (this == FULL
+                        && (type == SteadyLoad.Type.GET || type == SteadyLoad.Type.DELETE));
     }
 }

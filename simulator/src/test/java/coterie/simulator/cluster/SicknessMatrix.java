@@ -101,7 +101,9 @@ final class SicknessMatrix implements Interceptor {
         this.random = new SplittableRandom(seed);
         this.cluster =
                 SickNodeCheck.startCluster(
-                        SickNodeCheck.scenario(seed, nodes, LatencyModel.VARIED, fault), random, this);
+                        SickNodeCheck.scenario(seed, nodes, LatencyModel.VARIED, fault),
+                        random,
+                        this);
         this.load = new SteadyLoad(cluster, random.split(), cluster::processes);
         // The sick nodes share keys, or a pair would be just two single faults.
         List<NodeId> replicas = new ArrayList<>(primaries(newKeyOn(pick(cluster.nodes()), N)));
@@ -113,7 +115,10 @@ final class SicknessMatrix implements Interceptor {
     List<String> run() {
         long detectedMillis =
                 SENDING_MILLIS
-                        + sick.values().stream().mapToLong(Sickness::detectionMillis).max().orElseThrow();
+                        + sick.values().stream()
+                                .mapToLong(Sickness::detectionMillis)
+                                .max()
+                                .orElseThrow();
         // The first second is for the values that the requests will find.
         long detectedNanos = now() + (1_000 + detectedMillis) * MILLIS;
         long endingNanos = detectedNanos + PHASE_MILLIS * MILLIS;
@@ -149,7 +154,8 @@ final class SicknessMatrix implements Interceptor {
         cluster.violations().toList().forEach(each -> miss(each.rule().name(), each.toString()));
         List<String> report = new ArrayList<>();
         misses.forEach((rule, all) ->
-                report.add("%s: %s (%d times): %s".formatted(sick, rule, all.size(), all.getFirst())));
+                report.add(
+                        "%s: %s (%d times): %s".formatted(sick, rule, all.size(), all.getFirst())));
         return report;
     }
 
@@ -325,7 +331,11 @@ final class SicknessMatrix implements Interceptor {
             Cell cell = cells.get(step.slot().key());
             boolean isClientWrite =
                     switch (step.update()) {
-                        case CoordinatedWrite _, CoordinatedWrite.Restore _, MapWrite _, Merge.Touch _ -> true;
+                        case CoordinatedWrite _,
+                                CoordinatedWrite.Restore _,
+                                MapWrite _,
+                                Merge.Touch _ ->
+                                true;
                         default -> false;
                     };
             if (cell != null && isClientWrite && change instanceof Change.Store) {
@@ -337,7 +347,10 @@ final class SicknessMatrix implements Interceptor {
         @Override
         public void onCompleted(UpdateOutcome outcome) {
             step.listener()
-                    .onCompleted(isShed ? new UpdateOutcome.Rejected(UpdateOutcome.Cause.OVERLOADED) : outcome);
+                    .onCompleted(
+                            isShed
+                                    ? new UpdateOutcome.Rejected(UpdateOutcome.Cause.OVERLOADED)
+                                    : outcome);
         }
     }
 
@@ -382,7 +395,8 @@ final class SicknessMatrix implements Interceptor {
         boolean readsAllPartitions = type == Type.LIST || type == Type.STRONG_LIST;
         long missing =
                 sick.keySet().stream()
-                        .filter(node -> readsAllPartitions || primaries(request.key()).contains(node))
+                        .filter(node ->
+                                readsAllPartitions || primaries(request.key()).contains(node))
                         .filter(node -> !sick.get(node).servesAsReplica(type))
                         .count();
         return N - missing >= QUORUM;
@@ -401,7 +415,8 @@ final class SicknessMatrix implements Interceptor {
         }
         if (outcome(cell) instanceof Failure.StorageFull) {
             require(
-                    fullReplicas(request.key()).size() > N - QUORUM && request.type() != Type.PUT_TO_ONE,
+                    fullReplicas(request.key()).size() > N - QUORUM
+                            && request.type() != Type.PUT_TO_ONE,
                     "reports a full disk although enough replicas have room",
                     cell);
         }
@@ -420,7 +435,11 @@ final class SicknessMatrix implements Interceptor {
                         : StrongOutcome.Absent.class;
         load.send(
                 cell.request.withType(Type.STRONG_GET),
-                read -> require(expected.isInstance(read), "is applied despite its response", cell));
+                read ->
+                        require(
+                                expected.isInstance(read),
+                                "is applied despite its response",
+                                cell));
     }
 
     private static @Nullable Object outcome(Cell cell) {
@@ -432,7 +451,8 @@ final class SicknessMatrix implements Interceptor {
     }
 
     private static boolean isNotApplied(Cell cell) {
-        return outcome(cell) instanceof WriteOutcome write && ResponseChecker.meansNotApplied(write);
+        return outcome(cell) instanceof WriteOutcome write
+                && ResponseChecker.meansNotApplied(write);
     }
 
     private void require(boolean condition, String rule, Cell cell) {

@@ -72,7 +72,13 @@ class SicknessMatrixTest {
     @Test
     @Tag("ci")
     void aReplicaThatRejectsWhatItHasAppliedIsDetected() {
-        assertThat(new SicknessMatrix(1, 4, List.of(Sickness.SLOW), PlantedFault.COORDINATES_TWICE).run())
+        assertThat(
+                        new SicknessMatrix(
+                                        1,
+                                        4,
+                                        List.of(Sickness.SLOW),
+                                        PlantedFault.COORDINATES_TWICE)
+                                .run())
                 .anyMatch(miss -> miss.contains("has two dots"))
                 .anyMatch(miss -> miss.contains("is applied despite its response"));
     }

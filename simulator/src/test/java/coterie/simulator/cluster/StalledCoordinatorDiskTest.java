@@ -75,7 +75,7 @@ class StalledCoordinatorDiskTest {
         cluster.put(0, new Content("a/b", incompressible), null, 1);
 
         assertThat(cluster.eventCount(Event.WRITE_FORWARDED)).isEqualTo(2);
-assertThat(cluster.storedSiblings(0).values()).hasSize(2);
+        assertThat(cluster.storedSiblings(0).values()).hasSize(2);
     }
 
     @Test

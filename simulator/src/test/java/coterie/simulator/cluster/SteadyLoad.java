@@ -79,7 +79,16 @@ final class SteadyLoad {
 
         boolean isOrdinaryWrite() {
             return switch (this) {
-                case PUT, DELETE, MAP_ADD, MAP_REMOVE, OVERWRITE, TOUCH, INCREMENT, RESTORE, PUT_TO_ONE -> true;
+                case PUT,
+                        DELETE,
+                        MAP_ADD,
+                        MAP_REMOVE,
+                        OVERWRITE,
+                        TOUCH,
+                        INCREMENT,
+                        RESTORE,
+                        PUT_TO_ONE ->
+                        true;
                 default -> false;
             };
         }
@@ -219,16 +228,23 @@ final class SteadyLoad {
                             new GetRequest(key, null, null, null, request.kind(), TIMEOUT_NANOS),
                             listener::accept);
             case OVERWRITE ->
-                    ordinary.put(write(request, new KeyWrite.Store(VALUE)).withOverwrite(true), listener::accept);
+                    ordinary.put(
+                            write(request, new KeyWrite.Store(VALUE)).withOverwrite(true),
+                            listener::accept);
             case TOUCH -> {
                 long expiresAtMillis = cluster.scheduler().time().wallMillis() + 3_600_000;
                 ordinary.put(write(request, new KeyWrite.Touch(expiresAtMillis)), listener::accept);
             }
             case INCREMENT ->
-                    ordinary.put(update(request, List.of(MapEntry.counter("n", "", 1)), List.of()), listener::accept);
+                    ordinary.put(
+                            update(request, List.of(MapEntry.counter("n", "", 1)), List.of()),
+                            listener::accept);
             case RESTORE ->
-                    ordinary.put(write(request, new KeyWrite.Restore(List.of(VALUE), Value.NEVER)), listener::accept);
-            case PUT, PUT_TO_ONE -> ordinary.put(write(request, new KeyWrite.Store(VALUE)), listener::accept);
+                    ordinary.put(
+                            write(request, new KeyWrite.Restore(List.of(VALUE), Value.NEVER)),
+                            listener::accept);
+            case PUT, PUT_TO_ONE ->
+                    ordinary.put(write(request, new KeyWrite.Store(VALUE)), listener::accept);
             case DELETE -> ordinary.put(write(request, KeyWrite.Store.DELETE), listener::accept);
             case MAP_ADD -> ordinary.put(update(request, element, List.of()), listener::accept);
             case MAP_REMOVE -> ordinary.put(update(request, List.of(), element), listener::accept);

@@ -40,8 +40,7 @@ record ChecksumBlock(
     private static final int HEADER_BYTES = Integer.BYTES + 1 + Long.BYTES + Short.BYTES;
 
     /** A corrupt length could otherwise lead a read beyond the end of the file. */
-    private static final int MAX_BYTES =
-            HEADER_BYTES + KeyCodec.MAX_HINT_BYTES + MAX_ENTRIES * ENTRY_BYTES;
+    static final int MAX_BYTES = HEADER_BYTES + KeyCodec.MAX_HINT_BYTES + MAX_ENTRIES * ENTRY_BYTES;
 
     static final long HASH_FACTOR = 0x9E37_79B9_7F4A_7C15L;
 
@@ -67,7 +66,7 @@ record ChecksumBlock(
         }
     }
 
-    private static @Nullable ChecksumBlock decode(ShardTable table, byte[] rowKey, ByteBuffer row) {
+    static @Nullable ChecksumBlock decode(ShardTable table, byte[] rowKey, ByteBuffer row) {
         if (rowKey.length == 0
                 || rowKey[0] >> 1 != table.number()
                 || row.remaining() < HEADER_BYTES

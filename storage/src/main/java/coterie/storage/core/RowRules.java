@@ -96,7 +96,7 @@ final class RowRules {
         return table == ShardTable.RECORDS ? ShardTable.LISTING : null;
     }
 
-    private static boolean isInItsPartition(byte[] recordKey, Partitioner partitioner)
+    static boolean isInItsPartition(byte[] recordKey, Partitioner partitioner)
             throws MalformedException {
         Key key = KeyCodec.decodeRecordKey(ByteBuffer.wrap(recordKey));
         return Arrays.equals(recordKey, KeyCodec.recordKey(partitioner.of(key), key));

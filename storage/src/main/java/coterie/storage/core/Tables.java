@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Tables {
 
-    static final byte[] STATE_KEY = "state".getBytes(StandardCharsets.US_ASCII);
+    public static final byte[] STATE_KEY = "state".getBytes(StandardCharsets.US_ASCII);
 
     public static final byte[] PARTIAL_FLUSH_KEY = "unfinished".getBytes(StandardCharsets.US_ASCII);
 

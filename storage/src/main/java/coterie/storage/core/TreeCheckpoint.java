@@ -15,6 +15,7 @@ import coterie.storage.merkle.TreeSnapshot;
 import coterie.storage.table.RowKeys;
 import java.nio.ByteBuffer;
 import java.util.Collections;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -159,6 +160,25 @@ record TreeCheckpoint(
                 number,
                 in.u64(),
                 TreeChangesCodec.decode(in));
+    }
+
+    /** The latest commit that these saved rows reflect, or -1. */
+    static long lastCommit(SortedMap<byte[], ByteBuffer> rows, List<PartitionId> partitions) {
+        long commit = -1;
+        try {
+            for (PartitionId partition : partitions) {
+                ByteBuffer row = joinChunks(rows, RowKeys.partition(partition));
+                commit = Math.max(commit, row.hasRemaining() ? TreeCodec.decode(row).commit() : -1);
+            }
+            for (var next = readChanges(rows, 0);
+                    next != null;
+                    next = readChanges(rows, next.number() + 1)) {
+                commit = Math.max(commit, next.commit());
+            }
+        } catch (MalformedException _) {
+            // The rows so far are a lower bound.
+        }
+        return commit;
     }
 
     /** Concatenates the saved chunks of a row. The result is empty if there are none. */

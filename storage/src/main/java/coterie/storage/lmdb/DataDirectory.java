@@ -2,11 +2,13 @@ package coterie.storage.lmdb;
 
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.Mailbox;
 import coterie.storage.ShardMap;
 import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.Engine;
+import coterie.storage.core.Salvage;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.log.LogMark;
 import java.io.IOException;
@@ -20,6 +22,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
+import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 
 /**
@@ -282,6 +285,35 @@ public final class DataDirectory implements AutoCloseable {
                 return target;
             }
         }
+    }
+
+    /**
+     * Salvages a corrupt shard whose files are not open, and keeps its old data file in a new
+     * directory {@code corrupt-shard-K-N}. Blocks; an interrupt or a failure leaves the shard
+     * unchanged.
+     */
+    public Salvage.Result salvage(
+            int shard, Partitioner partitioner, ToLongFunction<byte[]> registerExpiry)
+            throws IOException {
+        int copy = 1;
+        while (Files.exists(path.resolve(CORRUPT_SHARD_PREFIX + shard + "-" + copy))) {
+            copy++;
+        }
+        List<PartitionId> partitions =
+                partitioner.all().stream()
+                        .filter(partition -> shardMap().shardOf(partition) == shard)
+                        .toList();
+        return FileSalvage.run(
+                path.resolve(SHARD_PREFIX + shard),
+                path.resolve(CORRUPT_SHARD_PREFIX + shard + "-" + copy),
+                new Salvage.Shard(
+                        partitioner,
+                        partitions,
+                        perShardSettings(),
+                        label.format() >= DirectoryLabel.FORMAT_WITH_CHECKSUMS,
+                        registerExpiry,
+                        System.currentTimeMillis(),
+                        random));
     }
 
     private StorageSettings perShardSettings() {

@@ -26,13 +26,13 @@ final class PageValidator {
 
     private static final int MAGIC = 0xBEEFC0DE;
     private static final int META_PAGES = 2;
-    private static final int FREE_LIST_OFFSET = 40;
-    private static final int CATALOGUE_OFFSET = 88;
+    static final int FREE_LIST_OFFSET = 40;
+    static final int CATALOGUE_OFFSET = 88;
     private static final int LAST_PAGE_OFFSET = 136;
-    private static final int COMMIT_OFFSET = 144;
-    private static final int TREE_BYTES = 48;
+    static final int COMMIT_OFFSET = 144;
+    static final int TREE_BYTES = 48;
     private static final int INTEGER_KEYS = 8;
-    private static final int MAX_DEPTH = 32;
+    static final int MAX_DEPTH = 32;
     private static final int READ_BYTES = 64 << 10;
     private static final byte[] START = {};
 

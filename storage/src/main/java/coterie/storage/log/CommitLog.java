@@ -81,6 +81,19 @@ public final class CommitLog implements AutoCloseable {
         return retainOnly(LogTail.of(scanEntries(), tailRunId, afterNumber));
     }
 
+    /** Returns the only run whose entries follow this number without a gap, or 0. */
+    public long runThatContinues(long number) throws IOException {
+        List<Location> entries = scanEntries();
+        long[] runs =
+                entries.stream()
+                        .map(Location::header)
+                        .filter(header -> header.number() == number + 1)
+                        .mapToLong(EntryHeader::runId)
+                        .distinct()
+                        .toArray();
+        return runs.length == 1 && !LogTail.of(entries, runs[0], number).hasGap() ? runs[0] : 0;
+    }
+
     /** The mark that the last run left, or null if it is missing or corrupt. */
     public @Nullable LogMark markAtStart() {
         return markAtStart;

@@ -44,13 +44,13 @@ public final class RowKeys {
         return out.toBytes();
     }
 
-    static byte[] pendingRepair(PendingRepair pendingRepair) {
+    public static byte[] pendingRepair(PendingRepair pendingRepair) {
         Output out = new Output();
         PendingRepairCodec.encode(out, pendingRepair);
         return out.toBytes();
     }
 
-    static byte[] encodeLong(long value) {
+    public static byte[] encodeLong(long value) {
         Output out = new Output();
         out.u64(value);
         return out.toBytes();

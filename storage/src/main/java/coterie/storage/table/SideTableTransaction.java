@@ -176,14 +176,17 @@ public final class SideTableTransaction {
         Output out = new Output();
         HintCodec.encode(out, hint);
         changes.put(ShardTable.HINTS, RowKeys.hint(slot), out.toBytes());
-        out.clear();
-        long sizeBytes = Hint.accountedBytes(slot.key(), hint.record());
-        HintCodec.encode(
-                out, new HintCodec.OrderIndexRow(hint.createdAtMillis(), sizeBytes, slot.key()));
         changes.put(
                 ShardTable.HINT_ORDER,
                 RowKeys.hintOrder(slot.target(), hint.order()),
-                out.toBytes());
+                hintOrderRow(slot.key(), hint));
+    }
+
+    public static byte[] hintOrderRow(Key key, Hint hint) {
+        Output out = new Output();
+        long sizeBytes = Hint.accountedBytes(key, hint.record());
+        HintCodec.encode(out, new HintCodec.OrderIndexRow(hint.createdAtMillis(), sizeBytes, key));
+        return out.toBytes();
     }
 
     private void removeHint(Slot.Hint slot, HintLookup existing) {
@@ -311,14 +314,21 @@ public final class SideTableTransaction {
                 || indexedPrunableEntries(key, recordKey)
                         .commonEntries(prunableEntries)
                         .isEmpty()) {
-            Output out = new Output();
-            out.u64(parameters.commit());
-            out.u64(parameters.nowMillis());
-            if (!isOnlyTombstones) {
-                VersionCodec.encode(out, prunableEntries);
-            }
-            changes.put(ShardTable.TOMBSTONES, recordKey, out.toBytes());
+            changes.put(
+                    ShardTable.TOMBSTONES,
+                    recordKey,
+                    purgeRow(record, parameters.commit(), parameters.nowMillis()));
         }
+    }
+
+    public static byte[] purgeRow(StoredRecord record, long commit, long nowMillis) {
+        Output out = new Output();
+        out.u64(commit);
+        out.u64(nowMillis);
+        if (!Purge.hasOnlyTombstones(record)) {
+            VersionCodec.encode(out, record.siblings().prunableEntries());
+        }
+        return out.toBytes();
     }
 
     private CausalContext indexedPrunableEntries(Key key, byte[] recordKey) {
@@ -369,11 +379,16 @@ public final class SideTableTransaction {
             long commit,
             CausalContext context,
             List<CounterSubtotalVersion> totals) {
+        changes.put(ShardTable.FOLDS, recordKey, foldRow(commit, context, totals));
+    }
+
+    public static byte[] foldRow(
+            long commit, CausalContext context, List<CounterSubtotalVersion> totals) {
         Output out = new Output();
         out.u64(commit);
         CounterSubtotalVersion.encode(out, totals);
         VersionCodec.encode(out, context);
-        changes.put(ShardTable.FOLDS, recordKey, out.toBytes());
+        return out.toBytes();
     }
 
     /** Called when the record was removed, or has nothing left to purge or prune. */

@@ -9,9 +9,11 @@ import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
+import coterie.storage.core.DamagedTables;
 import coterie.storage.core.Engine;
 import coterie.storage.core.LogEntry;
 import coterie.storage.core.RecordPatch;
+import coterie.storage.core.Salvage;
 import coterie.storage.core.ShardState;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.StorageSettings;
@@ -317,6 +319,26 @@ public final class SimulatedDisk {
     /** Loses all writes of the log's mark since the {@link #copy} was made. */
     public void revertLogMark(SimulatedDisk older) {
         older.log.copyMarkTo(log);
+    }
+
+    /** Replaces the tables of a stopped shard with their salvage. */
+    public Salvage.Result salvage(Salvage.Shard shard) throws IOException {
+        SimulatedDisk damaged = copy();
+        tables.values().forEach(Map::clear);
+        usedBytes = 0;
+        endBytes = 0;
+        isDamaged = true;
+        DamagedTables rows =
+                (table, visitor) -> {
+                    damaged.table(table)
+                            .forEach((key, value) -> visitor.accept(key.clone(), value.clone()));
+                    return true;
+                };
+        return Salvage.run(
+                shard,
+                rows,
+                open(shard.settings()),
+                new SimulatedDisk().open(shard.settings()).tables());
     }
 
     // Backend for the engine

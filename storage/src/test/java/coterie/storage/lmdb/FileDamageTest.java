@@ -3,16 +3,22 @@ package coterie.storage.lmdb;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.ring.PartitionId;
 import coterie.storage.core.Engine;
+import coterie.storage.core.Salvage;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,6 +43,17 @@ final class FileDamageTest {
         AFTER_TWO_CRASHES
     }
 
+    /** What the salvage could not save. */
+    private enum Loss {
+        NOT_SALVAGED,
+        NOTHING,
+        /** At most a tenth. */
+        FEW_ROWS,
+        MANY_ROWS
+    }
+
+    private final Map<Loss, List<String>> damagesByLoss = new EnumMap<>(Loss.class);
+
     /** A write can crash the process, and so can its first replay. */
     private static final int MAX_CRASHES = 2;
 
@@ -46,6 +63,7 @@ final class FileDamageTest {
     @Tag("ci")
     void noDamageIsReadAsDataOrCausesACrashLoop() throws Exception {
         assertThat(runCases(30)).containsKeys(Outcome.HARMLESS, Outcome.AT_START, Outcome.BY_SCRUB);
+        assertThat(damagesByLoss).containsKeys(Loss.NOTHING, Loss.FEW_ROWS);
     }
 
     @Test
@@ -54,7 +72,8 @@ final class FileDamageTest {
     void noneOfManyDamagesIsReadAsDataOrCausesACrashLoop() throws Exception {
         Map<Outcome, Integer> outcomes = runCases(Integer.getInteger("damages", 1_000));
 
-        Files.writeString(Path.of("target", "disk-damage.txt"), outcomes + "\n");
+        Files.writeString(
+                Path.of("target", "disk-damage.txt"), outcomes + "\n" + damagesByLoss + "\n");
         assertThat(outcomes).containsKeys(Outcome.CORRUPT_VALUE, Outcome.LOST_LOG, Outcome.BY_READ);
     }
 
@@ -93,6 +112,12 @@ final class FileDamageTest {
                     child = startChild();
                     reply = ask(child, command);
                 }
+                assertThat(reply).as(damage).matches("[A-Z_]+ [A-Z_]+");
+                String[] words = Objects.requireNonNull(reply).split(" ", -1);
+                damagesByLoss
+                        .computeIfAbsent(Loss.valueOf(words[1]), _ -> new ArrayList<>())
+                        .add(damage);
+                reply = words[0];
                 if (crashes > 0) {
                     assertThat(reply)
                             .as("%s, after a crash", damage)
@@ -101,7 +126,7 @@ final class FileDamageTest {
                             (crashes == 1 ? Outcome.AFTER_ONE_CRASH : Outcome.AFTER_TWO_CRASHES)
                                     .name();
                 }
-                assertThat(reply).as(damage).matches("[A-Z_]+");
+
                 outcomes.merge(Outcome.valueOf(reply), 1, Integer::sum);
             }
         } finally {
@@ -187,13 +212,67 @@ final class FileDamageTest {
                     assertThat(restarted.engine(shard).corruption() != null)
                             .as("corrupt after %s and a restart", outcome)
                             .isEqualTo(wasStopped);
+                    Salvage.Result salvaged =
+                            wasStopped && !Files.exists(root.resolve("damaged/written"))
+                                    ? restarted.salvage(shard)
+                                    : null;
                     restarted.kill();
-                    System.out.println(outcome);
+                    Loss loss =
+                            salvaged == null
+                                    ? Loss.NOT_SALVAGED
+                                    : checkSalvage(root, shard, salvaged, expected.get(shard));
+                    System.out.println(outcome + " " + loss);
                 } catch (Throwable e) {
                     System.getLogger("test").log(System.Logger.Level.ERROR, line, e);
                     System.out.println(e.toString().replace('\n', ' '));
                 }
             }
+        }
+
+        /** Each row is right, known to be corrupt, or in a partition that is reported as lost. */
+        private static Loss checkSalvage(
+                Path root, int shard, Salvage.Result salvaged, Map<String, Object> expected)
+                throws IOException {
+            SampleDirectory sample = new SampleDirectory(root.resolve("damaged"));
+            sample.scrub(shard);
+            assertThat(sample.engine(shard).corruption()).isNull();
+            Map<String, Object> results = sample.readAll(shard, true);
+            sample.kill();
+            int lost = 0;
+            Set<String> names = new TreeSet<>(expected.keySet());
+            names.addAll(results.keySet());
+            names.removeIf(name -> !name.matches("(RECORDS|REGISTERS|HINTS) .*"));
+            for (String name : names) {
+                Object row = results.get(name);
+                if (row == null) {
+                    lost++;
+                    assertThat(isReported(name, salvaged)).as("%s is lost silently", name).isTrue();
+                } else if (!row.equals(expected.get(name))) {
+                    lost++;
+                    assertThat(row).as(name).isEqualTo(SampleDirectory.CORRUPT);
+                }
+            }
+            if (lost == 0) {
+                expected.forEach((name, result) -> {
+                    if (name.matches("(listing|LISTING|REGISTER_LISTING|HINT_ORDER|EXPIRIES) .*")) {
+                        assertThat(results.get(name)).as(name).isEqualTo(result);
+                    }
+                });
+            }
+            if (lost > names.size() / 10) {
+                return Loss.MANY_ROWS;
+            }
+            return lost == 0 ? Loss.NOTHING : Loss.FEW_ROWS;
+        }
+
+        private static boolean isReported(String row, Salvage.Result salvaged) {
+            String[] name = row.split(" ", -1);
+            if (name[0].equals("HINTS")) {
+                return !salvaged.lostRecords().isEmpty();
+            }
+            PartitionId partition = PartitionId.of(Integer.parseInt(name[1].substring(0, 4), 16));
+            return (name[0].equals("RECORDS") ? salvaged.lostRecords() : salvaged.lostVotes())
+                    .contains(partition);
         }
 
         private static Outcome check(
@@ -228,6 +307,7 @@ final class FileDamageTest {
                 assertThat(isScrubFirst).as("the scrub has missed the damage").isFalse();
                 return Outcome.BY_READ;
             }
+            sample.markWritten();
             sample.write(11, new SplittableRandom(shard));
             sample.flush();
             if (engine.corruption() != null) {

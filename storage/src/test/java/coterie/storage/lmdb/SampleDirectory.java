@@ -24,6 +24,7 @@ import coterie.storage.Slot;
 import coterie.storage.Update;
 import coterie.storage.core.Engine;
 import coterie.storage.core.EngineInternals;
+import coterie.storage.core.Salvage;
 import coterie.storage.core.ShardCopyReader;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.version.Content;
@@ -94,6 +95,11 @@ final class SampleDirectory {
         request.accept(result::complete);
         Await.until("the shard responds or stops", () -> result.isDone() || engine.isStopped());
         return result.getNow(null);
+    }
+
+    /** Notes that the data no longer equals the sample, even if the process crashes. */
+    void markWritten() throws IOException {
+        Files.writeString(directory.path().resolve("written"), "");
     }
 
     /** Writes, deletes or removes records, and writes registers and hints, for every n-th key. */
@@ -246,6 +252,11 @@ final class SampleDirectory {
                 from = result == null ? null : result.next();
             }
         }
+    }
+
+    /** The shard must have been found corrupt when it was opened. */
+    Salvage.Result salvage(int shard) throws IOException {
+        return directory.salvage(shard, PARTITIONER, _ -> Value.NEVER);
     }
 
     void kill() throws IOException {

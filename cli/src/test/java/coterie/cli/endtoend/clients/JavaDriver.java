@@ -198,7 +198,9 @@ final class JavaDriver implements AutoCloseable {
 
     private static String fields(MapValue map) {
         String title = map.register("title", String.class).orElse("");
-        return (map.counter("n") + " " + title + " " + sorted(map.flags())).replace("  ", " ").strip();
+        return (map.counter("n") + " " + title + " " + sorted(map.flags()))
+                .replace("  ", " ")
+                .strip();
     }
 
     static String sorted(Collection<String> words) {

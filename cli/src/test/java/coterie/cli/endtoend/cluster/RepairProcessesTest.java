@@ -70,8 +70,6 @@ class RepairProcessesTest {
                                 .requireSuccess());
     }
 
-    
-
     private static String readReplica(PartitionableCluster cluster, int node, int key) {
         ApiClient.ApiResponse response =
                 cluster.client(node)

@@ -1,0 +1,14 @@
+package coterie.storage.core;
+
+import java.util.function.BiConsumer;
+import coterie.storage.ShardTable;
+
+/** What can still be read of a corrupt shard's tables. Any row may be wrong, stale or missing. */
+public interface DamagedTables {
+
+    /** Visits a table's rows, and returns whether its structure is intact. */
+    boolean forEachRow(ShardTable table, BiConsumer<byte[], byte[]> visitor);
+
+    /** Visits everything that looks like a row, of any table and age, in any order. */
+    default void forEachStrayRow(BiConsumer<byte[], byte[]> visitor) {}
+}

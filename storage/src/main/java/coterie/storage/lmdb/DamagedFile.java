@@ -1,0 +1,179 @@
+package coterie.storage.lmdb;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.function.BiConsumer;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.ClosedChannelException;
+import java.util.Comparator;
+import coterie.storage.core.CorruptShardException;
+import coterie.storage.core.DamagedTables;
+import java.nio.channels.FileChannel;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.io.IOException;
+import java.util.stream.IntStream;
+import java.util.List;
+import coterie.storage.binary.MalformedException;
+import java.util.Map;
+import java.util.Set;
+import coterie.storage.core.ShardState;
+import coterie.storage.ShardTable;
+import java.nio.charset.StandardCharsets;
+import java.io.UncheckedIOException;
+import static coterie.storage.lmdb.LmdbPage.HEADER_BYTES;
+import static coterie.storage.lmdb.LmdbPage.NODE_HEADER_BYTES;
+
+/** Reads a corrupt LMDB file without LMDB, and skips only the rows that it cannot locate. */
+final class DamagedFile implements DamagedTables {
+
+    /** A longer value is read only if its first page confirms the length. */
+    private static final int MAX_UNCONFIRMED_BYTES = 1 << 20;
+
+    private final FileChannel file;
+    private final long fileBytes;
+    private final int pageBytes;
+    private final Map<String, ByteBuffer> trees = new HashMap<>();
+
+    DamagedFile(FileChannel file) throws IOException {
+        this.file = file;
+        this.fileBytes = file.size();
+        this.pageBytes = findPageBytes();
+        List<ByteBuffer> metas = new ArrayList<>(List.of(page(0), page(1)));
+        metas.sort(Comparator.comparingLong(meta -> meta.getLong(PageValidator.COMMIT_OFFSET)));
+        // A meta page's own number may be the corrupt part, so the shard's state decides.
+        metas.sort(Comparator.comparingLong(this::useCommitOf));
+        long _ = useCommitOf(metas.getLast());
+    }
+
+    /** The second meta page begins with its number. */
+    private int findPageBytes() {
+        for (int bytes = 4_096; bytes <= 1 << 16; bytes *= 2) {
+            if (read(bytes, Long.BYTES).getLong(0) == 1) {
+                return bytes;
+            }
+        }
+        return Math.clamp(read(PageValidator.FREE_LIST_OFFSET, Integer.BYTES).getInt(0), 4_096, 1 << 16);
+    }
+
+    /** Loads a meta page's catalogue, and returns a number that is higher for a later commit. */
+    private long useCommitOf(ByteBuffer meta) {
+        trees.clear();
+        ByteBuffer catalogue = meta.slice(PageValidator.CATALOGUE_OFFSET, PageValidator.TREE_BYTES);
+        new Walk((name, tree) -> trees.put(new String(name, StandardCharsets.ISO_8859_1).replace("\0", ""), ByteBuffer.wrap(Arrays.copyOf(tree, PageValidator.TREE_BYTES)))).run(catalogue);
+        // Tables without a readable state are the damaged ones, and so the ones that were in use.
+        long[] commit = {trees.containsKey(ShardTable.CHECKSUMS.tableName()) ? Long.MAX_VALUE : -1};
+        forEachRow(ShardTable.SHARD, (_, value) -> {
+            try {
+                commit[0] = ShardState.decode(ByteBuffer.wrap(value)).commitNumber();
+            } catch (MalformedException _) {
+                // It is another row, or corrupt.
+            }
+        });
+        return commit[0];
+    }
+
+    @Override
+    public boolean forEachRow(ShardTable table, BiConsumer<byte[], byte[]> visitor) {
+        ByteBuffer tree = trees.get(table.tableName());
+        return tree != null && new Walk(visitor).run(tree);
+    }
+
+    @Override
+    public void forEachStrayRow(BiConsumer<byte[], byte[]> visitor) {
+        for (long number = 0; number * pageBytes < fileBytes; number++) {
+            ByteBuffer page = page(number);
+            if (page.getChar(10) == LmdbPage.LEAF) {
+                nodes(page).forEach(node -> visitRow(page, node, visitor));
+            }
+        }
+    }
+
+    private final class Walk {
+        private final BiConsumer<byte[], byte[]> visitor;
+
+        /** Corrupt branches can form a cycle. */
+        private final Set<Long> branches = new HashSet<>();
+
+        private boolean isIntact = true;
+        private long rows;
+
+        Walk(BiConsumer<byte[], byte[]> visitor) {
+            this.visitor = visitor;
+        }
+
+        boolean run(ByteBuffer description) {
+            ByteBuffer tree = description.order(ByteOrder.nativeOrder());
+            if (tree.getLong(40) != -1) {
+                visit(tree.getLong(40), tree.getChar(6), 0);
+            }
+            return isIntact && rows == tree.getLong(32);
+        }
+
+        private void visit(long number, int height, int depth) {
+            ByteBuffer page = page(number);
+            int type = page.getChar(10);
+            boolean isLeaf = type == LmdbPage.LEAF || (type != LmdbPage.BRANCH && height == 1);
+            try {
+                var _ = new LmdbPage(number, page, height == 1);
+            } catch (CorruptShardException _) {
+                isIntact = false;
+            }
+            if (isLeaf) {
+                rows += nodes(page).count();
+                nodes(page).forEach(node -> visitRow(page, node, visitor));
+            } else if (depth < PageValidator.MAX_DEPTH && branches.add(number)) {
+                nodes(page).forEach(node -> visit((long) page.getChar(node + 4) << Integer.SIZE | Integer.toUnsignedLong(page.getInt(node)), height - 1, depth + 1));
+            }
+        }
+    }
+
+    /** The offsets of a page's nodes. */
+    private IntStream nodes(ByteBuffer page) {
+        return IntStream.range(HEADER_BYTES / 2, Math.min(page.getChar(12), pageBytes) / 2)
+                .map(index -> page.getChar(2 * index))
+                .filter(node -> node > HEADER_BYTES && node + NODE_HEADER_BYTES <= pageBytes);
+    }
+
+    /** A value that cannot be located is empty. */
+    private void visitRow(ByteBuffer page, int node, BiConsumer<byte[], byte[]> visitor) {
+        int start = node + NODE_HEADER_BYTES + page.getChar(node + 6);
+        int length = Math.max(0, page.getInt(node));
+        if (start > pageBytes) {
+            return;
+        }
+        byte[] value = {};
+        if ((page.getChar(node + 4) & LmdbPage.LARGE_VALUE) == 0) {
+            value = Arrays.copyOfRange(page.array(), start, start + Math.min(length, pageBytes - start));
+        } else if (start + Long.BYTES <= pageBytes) {
+            long first = page.getLong(start);
+            ByteBuffer header = read(first * pageBytes, HEADER_BYTES);
+            boolean isConfirmed = header.getLong(0) == first && header.getChar(10) == LmdbPage.OVERFLOW && (long) header.getInt(12) * pageBytes > length;
+            if (isConfirmed || length <= MAX_UNCONFIRMED_BYTES) {
+                value = read(first * pageBytes + HEADER_BYTES, length).array();
+            }
+        }
+        visitor.accept(Arrays.copyOfRange(page.array(), node + NODE_HEADER_BYTES, start), value);
+    }
+
+    private ByteBuffer page(long number) {
+        return read(number * pageBytes, pageBytes);
+    }
+
+    /** Bytes that are unreadable or outside the file are zeros. */
+    private ByteBuffer read(long offset, int length) {
+        ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.nativeOrder());
+        try {
+            boolean hasMore = offset >= 0 && offset < fileBytes;
+            while (hasMore && bytes.hasRemaining()) {
+                hasMore = file.read(bytes, offset + bytes.position()) >= 0;
+            }
+        } catch (ClosedChannelException e) {
+            throw new UncheckedIOException(e); // an interrupt says nothing about the disk
+        } catch (IOException _) {
+            // A bad sector costs the rows in it.
+        }
+        return bytes.clear();
+    }
+}
