@@ -69,9 +69,9 @@ class RequestCostTest implements Interceptor {
                         random,
                         this);
         load = new SteadyLoad(cluster, random, cluster::processes);
-        // The first use of strong keys starts background work.
-        var _ = prepare(Type.STRONG_GET, Quorum.Kind.STRICT, 0);
-        cluster.scheduler().time().advanceMillis(2_000);
+        load.initializeStrongKeys();
+        // The first sweep of each partition syncs too.
+        cluster.scheduler().time().advanceMillis(10_000);
     }
 
     /** Returns a request for a new key, through the node at this place of its preference list. */

@@ -105,6 +105,7 @@ final class SicknessMatrix implements Interceptor {
                         random,
                         this);
         this.load = new SteadyLoad(cluster, random.split(), cluster::processes);
+        load.initializeStrongKeys();
         // The sick nodes share keys, or a pair would be just two single faults.
         List<NodeId> replicas = new ArrayList<>(primaries(newKeyOn(pick(cluster.nodes()), N)));
         Collections.shuffle(replicas, random);
@@ -152,6 +153,7 @@ final class SicknessMatrix implements Interceptor {
         advanceTo(now() + SENDING_MILLIS * MILLIS);
 
         cluster.violations().toList().forEach(each -> miss(each.rule().name(), each.toString()));
+        load.failedPreparations().forEach(each -> miss("a preparation fails", each));
         List<String> report = new ArrayList<>();
         misses.forEach((rule, all) ->
                 report.add(

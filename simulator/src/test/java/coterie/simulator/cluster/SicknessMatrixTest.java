@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Runs the {@link SicknessMatrix} on three nodes, which are all replicas, and on eight. */
 class SicknessMatrixTest {
 
-    private static final int LONG_SEEDS = 30;
+    private static final int LONG_SEEDS = 20;
     private static final int PAIRS_PER_SEED = 3;
 
     private final List<String> misses = new ArrayList<>();

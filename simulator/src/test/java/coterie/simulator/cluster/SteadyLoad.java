@@ -3,6 +3,7 @@ package coterie.simulator.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.replication.Node;
+import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.KeyWrite;
@@ -148,6 +149,7 @@ final class SteadyLoad {
     private final SplittableRandom random;
     private final Supplier<List<SimulatedProcess>> readyProcesses;
     private final List<Sample> samples = new ArrayList<>();
+    private final List<String> failedPreparations = new ArrayList<>();
     private boolean isStopped;
 
     SteadyLoad(
@@ -205,15 +207,38 @@ final class SteadyLoad {
                                 index, new Sample(request, cluster.scheduler().now(), outcome)));
     }
 
+    /** The first use of strong keys sets their replica count, which every node has to learn. */
+    void initializeStrongKeys() {
+        Key key = Key.of(BUCKET, "first".getBytes(UTF_8));
+        for (NodeId node : cluster.nodes()) {
+            sendPreparation(new Request(Type.STRONG_GET, Quorum.Kind.STRICT, key, node, 0));
+        }
+        cluster.scheduler().time().advanceNanos(TIMEOUT_NANOS);
+    }
+
     /** Writes the value that the request will read, replace or remove, if there is one. */
     void prepare(Request request) {
         switch (request.type()) {
-            case GET, DELETE, OVERWRITE, TOUCH, RANGE -> send(request.withType(Type.PUT), _ -> {});
-            case MAP_REMOVE -> send(request.withType(Type.MAP_ADD), _ -> {});
+            case GET, DELETE, OVERWRITE, TOUCH, RANGE -> sendPreparation(request.withType(Type.PUT));
+            case MAP_REMOVE -> sendPreparation(request.withType(Type.MAP_ADD));
             case STRONG_GET, STRONG_DELETE, STRONG_RANGE ->
-                    send(request.withType(Type.STRONG_PUT), _ -> {});
+                    sendPreparation(request.withType(Type.STRONG_PUT));
             default -> {}
         }
+    }
+
+    List<String> failedPreparations() {
+        return failedPreparations;
+    }
+
+    private void sendPreparation(Request request) {
+        send(
+                request,
+                outcome -> {
+                    if (outcome instanceof Failure) {
+                        failedPreparations.add(request + ": " + outcome);
+                    }
+                });
     }
 
     void send(Request request, Consumer<Object> listener) {
