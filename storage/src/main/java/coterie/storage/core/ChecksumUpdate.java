@@ -179,10 +179,11 @@ final class ChecksumUpdate {
     /** Entries have only hashes, so the bounds for a split come from the table. */
     private List<byte[]> keysAfterChanges(
             SortedTables.View view, byte[] after, List<RowChange> applied) {
-        List<byte[]> keys = new ArrayList<>(entryCount());
+        int count = entryCount() - entryCount() / blockCount(); // the last block keeps its bound
+        List<byte[]> keys = new ArrayList<>(count);
         try (SortedTables.Cursor rows = new VerifyingCursor(view, table)) {
             byte[] stored = rows.seek(KeyRange.successor(after)) ? rows.key().array() : null;
-            for (int next = 0; keys.size() < entryCount(); ) {
+            for (int next = 0; keys.size() < count; ) {
                 int order =
                         stored == null
                                 ? 1
@@ -211,14 +212,12 @@ final class ChecksumUpdate {
     /**
      * Writes the entries as blocks of equal size, from the start of one block up to a key.
      *
-     * @param keys the key of each entry; needed only if they do not fit into one block
+     * @param keys the key of each entry; not needed for the last block
      */
     private void writeEntries(ChecksumBlock first, byte @Nullable [] last, List<byte[]> keys) {
         int count = entryCount();
         int from = 0;
-        for (int blocks = Math.max(1, Math.ceilDiv(count, ChecksumBlock.MAX_ENTRIES));
-                blocks > 0;
-                blocks--) {
+        for (int blocks = blockCount(); blocks > 0; blocks--) {
             int to = from + (count - from) / blocks;
             write(
                     new ChecksumBlock(
@@ -238,6 +237,10 @@ final class ChecksumUpdate {
 
     private void allocateEntries(int count) {
         entries = ByteBuffer.allocate(count * ChecksumBlock.ENTRY_BYTES);
+    }
+
+    private int blockCount() {
+        return Math.max(1, Math.ceilDiv(entryCount(), ChecksumBlock.MAX_ENTRIES));
     }
 
     private int entryCount() {

@@ -151,8 +151,10 @@ public final class Flusher {
             isPartiallyFlushed = storedRows > 0 || !isLast;
             if (isLast) {
                 tables.commit(chunk, state);
-            } else {
+            } else if (from == 0) {
                 tables.commitChunk(chunk, state.commitNumber());
+            } else {
+                tables.commitLaterChunk(chunk);
             }
             storedRows = end;
             isPartiallyFlushed = !isLast;

@@ -137,6 +137,11 @@ public final class Tables {
         });
     }
 
+    /** Stores a chunk whose flush has already stored its marker. */
+    void commitLaterChunk(Consumer<Transaction> rows) throws IOException {
+        checksums.commit(rows);
+    }
+
     /** Returns the last commit number of an unfinished flush, or 0 if there is none. */
     long readPartialFlushCommit() {
         try (ReadView view = writerView.open()) {
