@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
  * The checksums of recently used records and registers, which spare most reads a second B+ tree
- * search. Each key has one possible slot, which holds half of its hash and its row's checksum.
+ * search. Each key has two possible slots. One holds half of its hash and its row's checksum.
  * Thread-safe.
  */
 final class ChecksumCache {
@@ -22,7 +22,7 @@ final class ChecksumCache {
     }
 
     private static int slotsFor(long shardBytes) {
-        return Integer.highestOneBit(Math.clamp(shardBytes / SHARD_BYTES_PER_SLOT, 1, MAX_SLOTS));
+        return Integer.highestOneBit(Math.clamp(shardBytes / SHARD_BYTES_PER_SLOT, 2, MAX_SLOTS));
     }
 
     /** Returns this cache, or a larger and empty one if the shard has outgrown it. */
@@ -49,14 +49,26 @@ final class ChecksumCache {
 
     /** Keeps an entry of the same key, because the reader's snapshot may be older than it. */
     void onVerified(long hash, int checksum) {
-        long current = slots.get(indexOf(hash));
-        if (entry(current, 0) != entry(hash, 0)) {
-            slots.compareAndSet(indexOf(hash), current, entry(hash, checksum));
+        int index = indexOf(hash);
+        long current = slots.get(index);
+        if (!belongsTo(current, hash)) {
+            slots.compareAndSet(index, current, entry(hash, checksum));
         }
     }
 
+    /** Prefers the key's own entry, then an empty slot. */
     private int indexOf(long hash) {
-        return (int) hash & (slots.length() - 1);
+        int index = (int) hash & (slots.length() - 1);
+        long first = slots.get(index);
+        if (first == 0 || belongsTo(first, hash)) {
+            return index;
+        }
+        long second = slots.get(index ^ 1);
+        return second == 0 || belongsTo(second, hash) ? index ^ 1 : index;
+    }
+
+    private static boolean belongsTo(long entry, long hash) {
+        return entry(entry, 0) == entry(hash, 0);
     }
 
     private static long entry(long hash, int checksum) {
