@@ -107,7 +107,6 @@ final class LmdbTables implements SortedTables {
         }
         pageBytes = env.stat().pageSize;
         mapBytes = env.info().mapSize;
-        endBytes = findEndBytes();
         residentView = new ResidentView(view(Reader.MAILBOX));
         showLastCommit();
     }
@@ -161,8 +160,9 @@ final class LmdbTables implements SortedTables {
         PinnedCommit commit = null;
         try {
             if (!isClosed) {
-                lastUsage = usage(Reader.COMMIT);
-                commit = PinnedCommit.open(env, catalogue);
+                endBytes = findEndBytes();
+                commit = PinnedCommit.open(env, catalogue, endBytes);
+                lastUsage = commit == null ? usage(Reader.COMMIT) : commit.usage();
             }
         } catch (LmdbException | UncheckedIOException | CorruptShardException e) {
             LOG.log(System.Logger.Level.DEBUG, "the next read will report this error", e);
@@ -250,7 +250,6 @@ final class LmdbTables implements SortedTables {
             other.env = ownEnv;
             other.tables = ownTables;
             mapBytes = other.mapBytes;
-            endBytes = other.endBytes;
         });
     }
 
@@ -298,7 +297,6 @@ final class LmdbTables implements SortedTables {
             try (Txn<ByteBuffer> transaction = env.txnWrite()) {
                 changes.accept(new WriteTransaction(transaction));
                 transaction.commit();
-                endBytes = findEndBytes();
                 return;
             } catch (Env.MapFullException e) {
                 if (!growMap()) {

@@ -37,13 +37,11 @@ final class Prefetcher {
      */
     static final int MAX_ATTEMPTS = 32;
 
-    /**
-     * The writer's records are prefetched for this long after a check has found one on the disk.
-     */
-    private static final long COLD_NANOS = 10_000_000_000L;
+    /** This many writes are checked after a check has found a record on the disk. */
+    private static final int CHECKS_AFTER_MISS = 1_024;
 
     /** Otherwise only one write in this many is checked. */
-    private static final int WRITES_PER_CHECK = 16;
+    private static final int WRITES_PER_CHECK = 64;
 
     private static final System.Logger LOG = System.getLogger(Prefetcher.class.getName());
     private static final long IDLE_SECONDS = 10;
@@ -56,7 +54,7 @@ final class Prefetcher {
     private final LongAdder deferredReads = new LongAdder();
     private final LongAdder droppedReads = new LongAdder();
     private int writesUntilCheck;
-    private long coldUntilNanos = System.nanoTime();
+    private int remainingChecks;
 
     /**
      * @param keyEncoder encodes a key as its table key
@@ -128,12 +126,13 @@ final class Prefetcher {
                 }
             }
         } catch (WouldBlockException obstacle) {
-            coldUntilNanos = System.nanoTime() + COLD_NANOS;
+            remainingChecks = CHECKS_AFTER_MISS;
             if (threads.getQueue().size() < MAX_QUEUED_READS / 2) {
                 trySubmit(() -> tryAwait(obstacle));
             }
         }
-        writesUntilCheck = System.nanoTime() - coldUntilNanos < 0 ? 1 : WRITES_PER_CHECK;
+        writesUntilCheck = remainingChecks > 0 ? 1 : WRITES_PER_CHECK;
+        remainingChecks = Math.max(0, remainingChecks - 1);
     }
 
     SlowReads slowReads() {

@@ -53,6 +53,9 @@ final class ResidentView implements SortedTables.View {
             previous = commit;
             commit = next;
             isSuspended = suspends;
+            if (next == null) {
+                residentPages.forget(); // another map may take the same addresses
+            }
         } finally {
             lock.unlock();
         }

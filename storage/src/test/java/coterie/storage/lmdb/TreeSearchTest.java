@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -73,6 +72,8 @@ class TreeSearchTest {
                     view.close();
                 }
                 changeRows(tables);
+                assertThat(tables.usage(SortedTables.Reader.MAILBOX))
+                        .isEqualTo(tables.usage(SortedTables.Reader.WRITER));
                 if (round == 3) {
                     tables.growMap(2 * tables.mapBytes());
                 }
@@ -94,14 +95,18 @@ class TreeSearchTest {
     }
 
     private PinnedCommit copyOfACommit() throws IOException {
+        long endBytes;
         try (LmdbTables tables = LmdbTables.open(directory, StorageSettings.defaults(1))) {
             changeRows(tables);
+            endBytes = tables.endBytes();
         }
         try (Env<ByteBuffer> env = Env.create().open(directory.toFile(), EnvFlags.MDB_NOTLS);
-                PinnedCommit commit = PinnedCommit.open(env, env.openDbi((String) null))) {
+                PinnedCommit commit =
+                        PinnedCommit.open(env, env.openDbi((String) null), endBytes)) {
             MemorySegment copy =
                     Arena.ofAuto().allocate(commit.pages().byteSize()).copyFrom(commit.pages());
-            return new PinnedCommit(commit.transaction(), copy, commit.pageBytes(), commit.roots());
+            return new PinnedCommit(
+                    commit.transaction(), copy, commit.pageBytes(), commit.roots(), commit.usage());
         }
     }
 
@@ -129,7 +134,7 @@ class TreeSearchTest {
     void sliceOfALargeMapMayCrossAnyWindow() {
         long start = 1L << 40;
         PinnedCommit commit =
-                new PinnedCommit(null, MappedMemory.range(start, 5L << 30), 4_096, Map.of());
+                new PinnedCommit(null, MappedMemory.range(start, 5L << 30), 4_096, Map.of(), null);
         for (long offset = (1L << 30) - 1; offset < 4L << 30; offset += 1L << 29) {
             assertThat(MappedMemory.addressOf(commit.slice(offset, PinnedCommit.WINDOW_BYTES)))
                     .isEqualTo(start + offset);
@@ -176,11 +181,16 @@ class TreeSearchTest {
             assertThat(pages.contains(start, 300L * page)).isTrue();
 
             file.truncate(256L * page);
-            pages.setTime(TimeUnit.SECONDS.toNanos(1));
-
+            assertThat(pages.contains(start + 299L * page, page)).as("remembered").isTrue();
+            assertThat(pages.contains(start + 298L * page, page)).isFalse();
+            assertThat(pages.contains(start + 299L * page, page)).as("after a miss").isFalse();
             assertThat(pages.contains(start, 256L * page)).isTrue();
             assertThat(pages.contains(start, 300L * page)).isFalse();
-            assertThat(pages.contains(start + 299L * page, page)).isFalse();
+            assertThat(pages.contains(start, page)).isTrue();
+
+            file.truncate(0);
+            pages.setTime(ResidentPages.VALID_NANOS);
+            assertThat(pages.contains(start, page)).as("after the period").isFalse();
         }
     }
 }
