@@ -120,13 +120,15 @@ final class PageValidator {
                 freeList,
                 (page, node) -> {
                     checkValue(page, node);
+                    // LMDB may have freed millions of pages that a corrupt header claimed.
+                    int bytes = (int) Math.min(page.valueBytes(node), lastPage * Long.BYTES);
                     ByteBuffer list =
                             page.flags(node) == 0
                                     ? page.inlineValue(node)
                                     : read(
                                             page.inlineValue(node).getLong() * pageBytes
                                                     + LmdbPage.HEADER_BYTES,
-                                            (int) page.valueBytes(node));
+                                            bytes);
                     long count = list.remaining() < Long.BYTES ? -1 : list.getLong();
                     page.require(
                             count >= 0 && count <= list.remaining() / Long.BYTES,
