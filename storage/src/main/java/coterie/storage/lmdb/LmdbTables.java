@@ -99,13 +99,13 @@ final class LmdbTables implements SortedTables {
             tables.put(table, env.openDbi(table.tableName(), DbiFlags.MDB_CREATE));
         }
         catalogue = env.openDbi((String) null);
+        pageBytes = env.stat().pageSize;
         while (views.size() < VIEW_COUNT) {
-            views.add(new LmdbView(env.txnRead(), tables, trace.recorder(views.size())));
+            views.add(new LmdbView(env.txnRead(), tables, trace.recorder(views.size()), pageBytes));
         }
         for (Reader reader : Reader.values()) {
             viewsByReader.put(reader, views.get(viewsByReader.size()));
         }
-        pageBytes = env.stat().pageSize;
         mapBytes = env.info().mapSize;
         residentView = new ResidentView(view(Reader.MAILBOX));
         showLastCommit();

@@ -3,9 +3,11 @@ package coterie.storage.lmdb;
 import coterie.storage.ShardTable;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.core.ClosedStoreException;
+import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.SortedTables;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Objects;
@@ -33,6 +35,7 @@ final class LmdbView implements SortedTables.View {
     private Map<ShardTable, Dbi<ByteBuffer>> tables;
     private final ByteBuffer keyBuffer = ByteBuffer.allocateDirect(KeyCodec.MAX_HINT_BYTES + 2);
     private final AccessTrace.Recorder trace;
+    private final boolean hasNativePageSize;
 
     /**
      * Every read needs a cursor of the checksums for a moment, and opening one costs more than the
@@ -51,7 +54,9 @@ final class LmdbView implements SortedTables.View {
     LmdbView(
             Txn<ByteBuffer> transaction,
             Map<ShardTable, Dbi<ByteBuffer>> tables,
-            AccessTrace.Recorder trace) {
+            AccessTrace.Recorder trace,
+            long pageBytes) {
+        this.hasNativePageSize = pageBytes == MappedMemory.PAGE_BYTES;
         this.trace = trace;
         this.transaction = transaction;
         this.tables = tables;
@@ -103,11 +108,25 @@ final class LmdbView implements SortedTables.View {
     }
 
     /** LMDB does not touch a value that has pages of its own. See {@link MappedMemory}. */
-    private static ByteBuffer loaded(ByteBuffer value) {
+    private ByteBuffer loaded(ByteBuffer value) {
         if (value.remaining() > MAX_ALWAYS_INLINE_BYTES) {
             MappedMemory.load(value);
+            checkOverflowPage(MappedMemory.addressOf(value) - LmdbPage.HEADER_BYTES);
         }
         return value;
+    }
+
+    /**
+     * A write over a large value frees as many pages as its header says, so a value with a corrupt
+     * header cannot be repaired in place. No inline value directly follows a header.
+     */
+    private void checkOverflowPage(long address) {
+        if (hasNativePageSize
+                && address % MappedMemory.PAGE_BYTES == 0
+                && MappedMemory.range(address, LmdbPage.HEADER_BYTES).get(ValueLayout.JAVA_CHAR, 10)
+                        != LmdbPage.OVERFLOW) {
+            throw new CorruptShardException("the page of a large value has a wrong type");
+        }
     }
 
     @Override
