@@ -1,64 +1,48 @@
 package coterie.console;
 
-import static coterie.console.MemberAssessment.pluralize;
+import coterie.replication.safety.ClusterSafety;
+import coterie.replication.api.Lag;
+import java.util.LinkedHashSet;
+import coterie.ring.Member;
+import java.util.TreeMap;
 
+
+import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
+import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import coterie.replication.safety.Finding;
+import coterie.replication.safety.Verdict;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import com.fasterxml.jackson.annotation.JsonValue;
 import coterie.console.MemberReports.MemberResponse;
 import coterie.http.document.HintsDocument;
-import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Health;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An assessment of whether the cluster's data is safe, with reasons. The verdict is that of the
- * most severe reason.
+ * The document that presents a {@link ClusterSafety}.
  *
  * @param reasons the most severe first
  */
 public record SafetyAssessment(
-        Verdict verdict,
+        @JsonSerialize(using = ToStringSerializer.class) Verdict verdict,
         List<Reason> reasons,
         List<Node> nodes,
         List<Partition> partitions,
         List<Region> regions) {
 
-    /** The safety levels, from best to worst. */
-    public enum Verdict {
-        /** Every replica is available and verified, and lacks only writes in flight. */
-        SAFE,
-        /** There is a problem, but a majority of each key's replicas is healthy. */
-        DEGRADED,
-        /** A member is running, but does not report its state. */
-        UNKNOWN,
-        /** Some keys have no healthy majority, or a single member stores all data. */
-        AT_RISK;
-
-        @JsonValue
-        @Override
-        public String toString() {
-            return name().toLowerCase(Locale.ROOT).replace('_', '-');
-        }
-    }
-
     /** A problem, its remedy and its severity. */
-    public record Reason(Verdict verdict, String text) {}
+    public record Reason(@JsonSerialize(using = ToStringSerializer.class) Verdict verdict, String text) {}
 
     /**
      * A region as all members see it.
@@ -92,17 +76,7 @@ public record SafetyAssessment(
             List<String> replicas,
             List<String> missing,
             List<String> unverified,
-            @Nullable String comparedAt) {
-
-        /** How many of the first n replicas are available and verified. */
-        long healthyReplicas(int n) {
-            return replicas.stream().limit(n).filter(this::isHealthy).count();
-        }
-
-        boolean isHealthy(String replica) {
-            return !missing.contains(replica) && !unverified.contains(replica);
-        }
-    }
+            @Nullable String comparedAt) {}
 
     /**
      * Assesses the cluster from the members' reports.
@@ -116,73 +90,53 @@ public record SafetyAssessment(
             SortedSet<Integer> replicaCounts,
             SortedMap<NodeId, MemberResponse<SafetyReport>> responses,
             Function<NodeId, Health> healthOf) {
-        List<SafetyReport> reports =
-                responses.values().stream()
-                        .map(MemberResponse::report)
-                        .filter(Objects::nonNull)
-                        .toList();
-        List<Partition> partitions =
-                ring.partitioner().all().stream()
-                        .map(element ->
-                                partition(
-                                        element.value(),
-                                        ring.replicas(element).nodes(replicaCounts.last()),
-                                        responses,
-                                        reports))
-                        .toList();
-        List<Reason> reasons = new ArrayList<>();
-        RegionAssessment regions =
-                new RegionAssessment(ring, member -> isMissing(responses.get(member)));
-        reasons.addAll(regions.reasons(replicaCounts, partitions));
-        replicaCounts.forEach(
-                n -> checkReplicaCount(n, ring.nonStandbyCount(), partitions, reasons));
-        // Missing and sick members are listed first,
-        // because they are the reason why other members hold hints.
-        responses.entrySet().stream()
-                .filter(member -> !regions.isInUnreachableRegion(member.getKey()))
-                .sorted(Comparator.comparing(member -> !isMissingOrSick(member.getValue())))
-                .forEach(member ->
-                        checkMember(
-                                member.getKey(),
-                                member.getValue(),
-                                healthOf.apply(member.getKey()),
-                                partitions,
-                                reasons));
-        LagAssessment lag = new LagAssessment(ring, responses);
-        reasons.addAll(lag.reasons());
-        reasons.sort(Comparator.comparing(Reason::verdict).reversed());
+        SortedMap<NodeId, ClusterSafety.Response> members = new TreeMap<>();
+        SortedMap<NodeId, SafetyReport> reports = new TreeMap<>();
+        responses.forEach((member, response) -> {
+            SafetyReport report = response.report();
+            members.put(
+                    member,
+                    new ClusterSafety.Response(response.state(), report, healthOf.apply(member)));
+            if (report != null) {
+                reports.put(member, report);
+            }
+        });
+        ClusterSafety safety = new ClusterSafety(ring, replicaCounts, members);
+        Map<String, RegionStatus> regions = new TreeMap<>();
+        reports.values().stream()
+                .flatMap(report -> report.regions().stream())
+                .forEach(region -> regions.merge(region.name(), region, RegionStatus::withLagsOf));
         return new SafetyAssessment(
-                reasons.isEmpty() ? Verdict.SAFE : reasons.getFirst().verdict(),
-                reasons.stream().distinct().toList(),
+                safety.verdict(),
+                reasons(safety, reports),
                 responses.entrySet().stream()
                         .map(element -> node(element.getKey(), element.getValue()))
                         .toList(),
-                partitions,
-                RegionAssessment.merge(reports).stream().map(lag::describe).toList());
+                safety.partitions().stream().map(element -> partition(element, reports)).toList(),
+                regions.values().stream().map(region -> region(region, ring, safety)).toList());
+    }
+
+    private static List<Reason> reasons(ClusterSafety safety, Map<NodeId, SafetyReport> reports) {
+        Set<Reason> reasons = new LinkedHashSet<>();
+        for (Finding finding : safety.findings()) {
+            SafetyTexts.describe(finding, reports)
+                    .forEach(text -> reasons.add(new Reason(finding.verdict(), text)));
+        }
+        reports.forEach((member, report) ->
+                SafetyTexts.notes(member.value(), report)
+                        .forEach(text -> reasons.add(new Reason(Verdict.SAFE, text))));
+        return List.copyOf(reasons);
     }
 
     private static Partition partition(
-            int id,
-            List<NodeId> replicas,
-            Map<NodeId, MemberResponse<SafetyReport>> responses,
-            List<SafetyReport> reports) {
+            ClusterSafety.Partition partition, Map<NodeId, SafetyReport> reports) {
+        int id = partition.id().value();
         return new Partition(
                 id,
-                names(replicas, _ -> true),
-                names(
-                        replicas,
-                        replica ->
-                                isMissing(responses.get(replica))
-                                        || cannotStore(responses.get(replica), id)),
-                names(
-                        replicas,
-                        replica ->
-                                reports.stream()
-                                        .anyMatch(report ->
-                                                report.unverified()
-                                                        .getOrDefault(replica.value(), Set.of())
-                                                        .contains(id))),
-                reports.stream()
+                names(partition.replicas()),
+                names(partition.missing()),
+                names(partition.unverified()),
+                reports.values().stream()
                         .map(report -> report.comparedAtMillis().get(id))
                         .filter(Objects::nonNull)
                         .max(Comparator.naturalOrder())
@@ -190,128 +144,21 @@ public record SafetyAssessment(
                         .orElse(null));
     }
 
-    private static List<String> names(List<NodeId> nodes, Predicate<NodeId> filter) {
-        return nodes.stream().filter(filter).map(NodeId::value).toList();
+    private static List<String> names(List<NodeId> nodes) {
+        return nodes.stream().map(NodeId::value).toList();
     }
 
-    /** A member that rejects the request is running, so it does not count as missing. */
-    private static boolean isMissing(@Nullable MemberResponse<SafetyReport> response) {
-        return response == null
-                || (response.state() != ReplicaState.OK && response.state() != ReplicaState.FAILED);
-    }
-
-    private static boolean isMissingOrSick(MemberResponse<SafetyReport> response) {
-        SafetyReport report = response.report();
-        return report == null ? isMissing(response) : report.health().isDiskFault();
-    }
-
-    private static boolean cannotStore(
-            @Nullable MemberResponse<SafetyReport> response, int partition) {
-        SafetyReport report = response == null ? null : response.report();
-        // A failure that has stopped only some shards leaves the others working.
-        return report != null
-                && ((report.health().isDiskUnusable() && report.stoppedPartitions().isEmpty())
-                        || report.stoppedPartitions().contains(partition));
-    }
-
-    private static void checkReplicaCount(
-            int configuredN, int members, List<Partition> partitions, List<Reason> reasons) {
-        int n = Math.min(configuredN, members);
-        if (members == 1) {
-            reasons.add(
-                    new Reason(
-                            Verdict.AT_RISK,
-                            "One member stores all data, so there is no second copy. Add members."));
-        } else if (n < configuredN) {
-            reasons.add(
-                    new Reason(
-                            Verdict.DEGRADED,
-                            "Keys should have %s replicas, but only %s members store data. Add members."
-                                    .formatted(configuredN, n)));
-        } else if (n == 1) {
-            reasons.add(
-                    new Reason(Verdict.SAFE, "Some buckets are configured to keep only one copy."));
-        }
-        List<Partition> withoutMajority =
-                partitions.stream()
-                        .filter(partition -> 2 * partition.healthyReplicas(n) <= n)
+    private static Region region(RegionStatus region, Ring ring, ClusterSafety safety) {
+        List<NodeId> members =
+                ring.members().stream()
+                        .filter(member -> member.region().equals(region.name()))
+                        .map(Member::id)
                         .toList();
-        if (!withoutMajority.isEmpty()) {
-            reasons.add(
-                    new Reason(
-                            Verdict.AT_RISK,
-                            remedy(withoutMajority, n)
-                                    + " With N = %s, no majority of the replicas is healthy in %s."
-                                            .formatted(
-                                                    n,
-                                                    pluralize(
-                                                            withoutMajority.size(), "partition"))));
-        }
-    }
-
-    /**
-     * Returns advice that names the unavailable members of the partitions without a healthy
-     * majority.
-     */
-    private static String remedy(List<Partition> withoutMajority, int n) {
-        TreeSet<String> missing = new TreeSet<>();
-        for (Partition partition : withoutMajority) {
-            partition.replicas().stream()
-                    .limit(n)
-                    .filter(partition.missing()::contains)
-                    .forEach(missing::add);
-        }
-        return switch (missing.size()) {
-            case 0 -> "Replicas are awaiting repair. Keep all members running until it finishes.";
-            case 1 -> missing.first() + " is unavailable. Restart it, or replace it.";
-            default -> String.join(", ", missing) + " are unavailable. Restart them.";
-        };
-    }
-
-    private static void checkMember(
-            NodeId id,
-            MemberResponse<SafetyReport> response,
-            Health health,
-            List<Partition> partitions,
-            List<Reason> reasons) {
-        String name = id.value();
-        long partitionCount =
-                partitions.stream()
-                        .filter(partition -> partition.replicas().contains(name))
-                        .count();
-        SafetyReport report = response.report();
-        if (report != null) {
-            MemberAssessment.check(name, report, reasons);
-        } else if (response.state() == ReplicaState.TIMEOUT && health.isDiskFault()) {
-            reasons.add(new Reason(Verdict.DEGRADED, name + MemberAssessment.diskFault(health)));
-        } else if (isMissing(response)) {
-            reasons.add(
-                    new Reason(
-                            partitionCount > 0 ? Verdict.DEGRADED : Verdict.SAFE,
-                            name
-                                    + " is unreachable. Restart it, or replace it. It stores a replica of "
-                                    + pluralize(partitionCount, "partition")
-                                    + "."));
-        } else {
-            reasons.add(
-                    new Reason(
-                            Verdict.UNKNOWN,
-                            name
-                                    + " does not report its state. If it runs an older version, upgrade it."));
-        }
-        long unverified =
-                partitions.stream()
-                        .filter(partition -> partition.unverified().contains(name))
-                        .count();
-        if (unverified > 0) {
-            reasons.add(
-                    new Reason(
-                            Verdict.DEGRADED,
-                            name
-                                    + " may lack writes in "
-                                    + pluralize(unverified, "partition")
-                                    + ". Wait for anti-entropy repair."));
-        }
+        return new Region(
+                region,
+                ring.regions().getFirst().equals(region.name()),
+                Lag.longestSeconds(safety.lags(), members),
+                safety.isLagKnown() && ring.regions().contains(region.name()));
     }
 
     private static Node node(NodeId id, MemberResponse<SafetyReport> response) {

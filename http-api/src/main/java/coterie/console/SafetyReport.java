@@ -1,5 +1,6 @@
 package coterie.console;
 
+import coterie.replication.safety.MemberSafety;
 import coterie.http.document.CorruptionDocument;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.Health;
@@ -15,14 +16,8 @@ import java.util.Set;
 /**
  * One node's report on the safety of its data.
  *
- * @param full whether a shard rejects writes for lack of space
- * @param stoppedPartitions the partitions of shards whose disk has failed
- * @param unverified for each member, the partitions in which it may lack writes that no hint will
- *     deliver
  * @param comparedAtMillis for each partition, the time up to which anti-entropy repair has verified
  *     it against all other replicas
- * @param awaitedMembers the members that must confirm that this node's copied data directory is
- *     current
  * @param bucketsShortOfIdSpace the buckets with a map whose space for request ids is nearly full.
  *     Only the log names the keys, because a reader of this report may have no right to see them
  */
@@ -43,11 +38,22 @@ public record SafetyReport(
         long unrepairedRows,
         List<String> bucketsShortOfIdSpace,
         Health health,
-        LagReport lag) {
+        LagReport lag)
+        implements MemberSafety {
 
     /** Version 0.5 cannot read two newer states, which other parts of the assessment reveal. */
     public SafetyReport {
         health = health == Health.DISK_FULL || health == Health.CUT_OFF ? Health.HEALTHY : health;
+    }
+
+    @Override
+    public boolean hasCorruptShard() {
+        return !corruption.shards().isEmpty();
+    }
+
+    @Override
+    public boolean hasHints() {
+        return !hints.isEmpty();
     }
 
     /** The report needs no disk, and {@code status} must not wait long for a frozen member. */

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.console.MemberReports.MemberResponse;
-import coterie.console.SafetyAssessment.Verdict;
+import coterie.replication.safety.Verdict;
 import coterie.http.document.CorruptionDocument;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.Failure.ReplicaState;
@@ -64,7 +64,9 @@ class SafetyAssessmentTest {
                 strong,
                 List.of(),
                 ClockStatus.HEALTHY,
-                List.of(),
+                List.of(
+                        new RegionStatus("home", 3, 3, 0, 0, 0, 0),
+                        new RegionStatus("east", 3, 3, 0, 0, 0, 0)),
                 CorruptionDocument.NONE,
                 0,
                 List.of(),
@@ -342,8 +344,10 @@ class SafetyAssessmentTest {
     }
 
     private String describe(String region) {
-        return new LagAssessment(twoRegions(), responses)
-                .describe(new RegionStatus(region, 3, 3, 0, 0, 0, 0))
+        return assessTwoRegions().regions().stream()
+                .filter(element -> element.status().name().equals(region))
+                .findFirst()
+                .orElseThrow()
                 .toString();
     }
 

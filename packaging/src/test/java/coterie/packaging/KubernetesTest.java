@@ -12,7 +12,7 @@ import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.console.SafetyAssessment;
 import coterie.console.SafetyAssessment.Reason;
-import coterie.console.SafetyAssessment.Verdict;
+import coterie.replication.safety.Verdict;
 import coterie.http.edge.Json;
 import java.io.IOException;
 import java.nio.file.Files;

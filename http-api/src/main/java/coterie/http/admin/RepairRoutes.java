@@ -1,5 +1,7 @@
 package coterie.http.admin;
 
+import java.util.ArrayList;
+import coterie.replication.safety.MemberSafety;
 import coterie.console.RegionStatus;
 import coterie.http.document.HintsDocument;
 import coterie.http.document.HintsDocument.Unverified;
@@ -11,17 +13,12 @@ import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
-import coterie.storage.PendingRepair;
 import coterie.telemetry.Meters;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,28 +75,16 @@ public final class RepairRoutes {
      * One entry for each node and partition that may lack writes until anti-entropy repair has run.
      */
     List<Unverified> unverified() {
-        SortedSet<Unverified> entries =
-                new TreeSet<>(
-                        Comparator.comparing(Unverified::target)
-                                .thenComparingInt(Unverified::partition));
-        for (PendingRepair pendingRepair : status.pendingRepairs()) {
-            NodeId target =
-                    switch (pendingRepair.reason()) {
-                        case MISSED_HINT -> pendingRepair.peer();
-                        case POSSIBLE_DATA_LOSS -> self;
-                    };
-            entries.add(new Unverified(target.value(), pendingRepair.partition().value()));
-        }
-        return List.copyOf(entries);
+        List<Unverified> entries = new ArrayList<>();
+        unverifiedByMember()
+                .forEach((member, partitions) ->
+                        partitions.forEach(id -> entries.add(new Unverified(member, id))));
+        return entries;
     }
 
     /** The partitions of {@link #unverified}, grouped by member. */
     Map<String, Set<Integer>> unverifiedByMember() {
-        Map<String, Set<Integer>> entries = new TreeMap<>();
-        for (Unverified entry : unverified()) {
-            entries.computeIfAbsent(entry.target(), _ -> new TreeSet<>()).add(entry.partition());
-        }
-        return entries;
+        return MemberSafety.unverifiedBy(self, status.pendingRepairs());
     }
 
     /** Returns the progress of the latest anti-entropy round. */

@@ -1,5 +1,6 @@
 package coterie.http.admin;
 
+import coterie.replication.safety.ClusterSafety;
 import coterie.advice.Advice;
 import coterie.advice.FaultTolerance;
 import coterie.console.MemberReports;
@@ -15,7 +16,6 @@ import coterie.http.edge.Json;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.membership.metadata.Grant;
 import coterie.ring.NodeId;
@@ -27,7 +27,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -82,19 +81,9 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
                 responses ->
                         SafetyAssessment.of(
                                 cluster.ring(),
-                                replicaCountsInUse(),
+                                ClusterSafety.replicaCountsInUse(cluster.metadata()),
                                 responses,
                                 cluster::healthOf));
-    }
-
-    private SortedSet<Integer> replicaCountsInUse() {
-        ClusterMetadata metadata = cluster.metadata();
-        SortedSet<Integer> replicaCounts = new TreeSet<>(Set.of(BucketProperties.DEFAULT.n()));
-        metadata.buckets().values().forEach(bucket -> replicaCounts.add(bucket.n()));
-        if (metadata.strong().isInUse()) {
-            replicaCounts.add(metadata.strong().replicaCount());
-        }
-        return replicaCounts;
     }
 
     public void load(HttpExchange exchange) {

@@ -1,0 +1,221 @@
+package coterie.console;
+
+import java.util.ArrayList;
+import coterie.replication.membership.ClockStatus;
+import java.util.stream.Collectors;
+import coterie.http.document.CorruptionDocument;
+import coterie.replication.api.Health;
+import coterie.http.document.HintsDocument;
+import coterie.storage.map.IdSpace;
+import coterie.replication.api.Lag;
+import java.util.List;
+import java.util.Map;
+import coterie.replication.safety.MemberFault;
+import coterie.ring.NodeId;
+import java.util.Objects;
+import java.util.stream.Stream;
+import coterie.replication.safety.Finding;
+
+/** Describes the findings of a safety assessment, each with its remedy. */
+final class SafetyTexts {
+
+    private SafetyTexts() {}
+
+    static Stream<String> describe(Finding finding, Map<NodeId, SafetyReport> reports) {
+        return switch (finding) {
+            case Finding.Reported(NodeId member, MemberFault fault) ->
+                    describe(fault, member.value(), Objects.requireNonNull(reports.get(member)));
+            case Finding.UnreachableRegion(String region) ->
+                    text(
+                            "The region %s is unreachable. If it is only cut off, it may still accept"
+                                    + " writes, so restore the network. If it is destroyed, see docs/regions.md.",
+                            region);
+            case Finding.SmallRegion(String region, int n, int members) ->
+                    text(
+                            "Keys should have %s replicas in the region %s, but only %s members store"
+                                    + " data there. Add members.",
+                            n, region, members);
+            case Finding.NoLocalMajority(String region) ->
+                    text(
+                            "Local quorums fail for some keys in the region %s, because too few of"
+                                    + " their replicas there are healthy.",
+                            region);
+            case Finding.SmallCluster(int _, int members) when members == 1 ->
+                    text("One member stores all data, so there is no second copy. Add members.");
+            case Finding.SmallCluster(int n, int members) ->
+                    text(
+                            "Keys should have %s replicas, but only %s members store data. Add members.",
+                            n, members);
+            case Finding.SingleCopy _ -> text("Some buckets are configured to keep only one copy.");
+            case Finding.NoMajority(int n, int partitions, List<NodeId> missing) ->
+                    text(
+                            "%s With N = %s, no majority of the replicas is healthy in %s.",
+                            remedy(missing), n, pluralize(partitions, "partition"));
+            case Finding.Sick(NodeId member, Health health) -> diskFault(member.value(), health);
+            case Finding.Unreachable(NodeId member, long partitions) ->
+                    text(
+                            "%s is unreachable. Restart it, or replace it. It stores a replica of %s.",
+                            member.value(), pluralize(partitions, "partition"));
+            case Finding.Unreported(NodeId member) ->
+                    text(
+                            "%s does not report its state. If it runs an older version, upgrade it.",
+                            member.value());
+            case Finding.Unverified(NodeId member, long partitions) ->
+                    text(
+                            "%s may lack writes in %s. Wait for anti-entropy repair.",
+                            member.value(), pluralize(partitions, "partition"));
+            case Finding.Lagging(Lag.Kind kind, List<NodeId> members) ->
+                    text(
+                            "%s may lack %s. Keep all members running and connected until repair finishes.",
+                            join(members), writes(kind));
+        };
+    }
+
+    private static Stream<String> describe(MemberFault fault, String name, SafetyReport report) {
+        return switch (fault) {
+            case CORRUPT_SHARD -> corruptShards(name, report.corruption());
+            case CORRUPT_ROWS ->
+                    text(
+                            "%s has %s. Keep the other replicas running until the repair finishes.",
+                            name, pluralize(report.unrepairedRows(), "corrupt row"));
+            case STOPPED_SHARD ->
+                    text(
+                            "%s has a shard whose disk has failed. Check the disk, then restart it.",
+                            name);
+            case SICK_DISK -> diskFault(name, report.health());
+            case NOT_READY -> text("%s is starting or stopping. Wait for it.", name);
+            case UNCONFIRMED_DIRECTORY ->
+                    text(
+                            "%s runs on a copied data directory, and waits for %s to confirm that it is"
+                                    + " current. Start those members, or see 'coterie trust --help'.",
+                            name, String.join(", ", report.awaitedMembers()));
+            case DIVERGED_UPDATES ->
+                    text(
+                            "%s rejected %s that conflicted with its data. Keep its data directory,"
+                                    + " and report a bug.",
+                            name, pluralize(report.divergedUpdates(), "update"));
+            case FULL_DISK ->
+                    text(
+                            "%s has a full disk and rejects writes. Add disk space, or delete data.",
+                            name);
+            case HINTS -> report.hints().stream().flatMap(target -> hints(name, target));
+            case LOST_STRONG_KEYS ->
+                    text(
+                            "%s finds too few replicas of the strong keys in %s. Bring back the lost"
+                                    + " disks, or see 'coterie accept-loss --help'.",
+                            name, pluralize(report.strong().lostPartitions(), "partition"));
+            case FETCHING_STRONG_KEYS ->
+                    text(
+                            "%s is fetching the strong keys of %s. Wait before you stop another node.",
+                            name, pluralize(report.strong().learningPartitions(), "partition"));
+            case UNREPAIRED_STRONG_KEYS ->
+                    text(
+                            "%s could not repair %s. Check that all members can reach each other.",
+                            name, pluralize(report.strong().unrepairedKeys(), "strong key"));
+            case NO_CLUSTER_TIME -> noClusterTime(name, report.clock());
+            case CLOCK_STEP -> clockStep(report.clock().stepSeconds());
+            case CLOCK_OFFSET -> clockOffset(name, report.clock().offsetSeconds());
+        };
+    }
+
+    /** Advice that does not affect the verdict. */
+    static List<String> notes(String name, SafetyReport report) {
+        List<String> notes = new ArrayList<>();
+        if (!report.corruption().setAside().isEmpty()) {
+            notes.add(
+                    name
+                            + " has set corrupt files aside in "
+                            + String.join(", ", report.corruption().setAside())
+                            + ". Check its log and disk, and delete them once the cluster is safe.");
+        }
+        for (String bucket : report.bucketsShortOfIdSpace()) {
+            notes.add(
+                    ("A map in the bucket '%s' has used over %s%% of its space for request ids."
+                                    + " The log of %s names it. Keep all members and anti-entropy repair"
+                                    + " running, or spread the increments over several keys.")
+                            .formatted(bucket, IdSpace.WARNING_PERCENT, name));
+        }
+        return notes;
+    }
+
+    private static String remedy(List<NodeId> missing) {
+        return switch (missing.size()) {
+            case 0 -> "Replicas are awaiting repair. Keep all members running until it finishes.";
+            case 1 -> join(missing) + " is unavailable. Restart it, or replace it.";
+            default -> join(missing) + " are unavailable. Restart them.";
+        };
+    }
+
+    private static String writes(Lag.Kind kind) {
+        return switch (kind) {
+            case STRONG -> "writes of strong keys";
+            case ORDINARY, RECORDED -> "writes of another region";
+            case METADATA -> "changes of the cluster metadata";
+        };
+    }
+
+    private static Stream<String> corruptShards(String name, CorruptionDocument corruption) {
+        String remedy =
+                corruption.waitsFor().isEmpty()
+                        ? "See its log."
+                        : "To refill it, the node waits for %s. Start or remove those members."
+                                .formatted(String.join(", ", corruption.waitsFor()));
+        return corruption.shards().stream()
+                .map(shard ->
+                        "%s has a corrupt %s: %s. %s"
+                                .formatted(name, shard.file(), shard.problem(), remedy));
+    }
+
+    private static Stream<String> hints(String name, HintsDocument.Target hints) {
+        return text(
+                "%s holds %s for %s. Delivery is automatic once that member accepts writes.",
+                name, pluralize(hints.hints(), "hint"), hints.target());
+    }
+
+    private static Stream<String> diskFault(String name, Health health) {
+        String cause =
+                switch (health) {
+                    case DISK_SLOW ->
+                            "a slow disk: its syncs take far longer than those of its peers";
+                    case DISK_HUNG -> "a hung disk: a sync does not return";
+                    default -> "a failed disk: writes return errors";
+                };
+        return text("%s has %s. Check the disk, or replace the node.", name, cause);
+    }
+
+    private static Stream<String> noClusterTime(String name, ClockStatus clock) {
+        return text(
+                "%s %s. Check that most members are reachable, and that their clocks agree.",
+                name,
+                clock.missing()
+                        ? "has no cluster time, so it rejects expiry and change feeds"
+                        : "cannot renew its cluster time");
+    }
+
+    private static Stream<String> clockStep(long seconds) {
+        return text(
+                "Most clocks have stepped %s, so values may expire late. If the clocks are wrong,"
+                        + " correct them within an hour, and restart no node. Otherwise wait for an"
+                        + " hour, or restart the nodes one at a time.",
+                seconds > 0 ? "forward" : "back");
+    }
+
+    private static Stream<String> clockOffset(String name, long seconds) {
+        return text(
+                "The clock of %s is %s s %s the others. Check its time synchronisation.",
+                name, Math.abs(seconds), seconds > 0 ? "ahead of" : "behind");
+    }
+
+    @SuppressWarnings("AnnotateFormatMethod") // The annotation is not a dependency.
+    private static Stream<String> text(String format, Object... arguments) {
+        return Stream.of(format.formatted(arguments));
+    }
+
+    private static String join(List<NodeId> members) {
+        return members.stream().map(NodeId::value).collect(Collectors.joining(", "));
+    }
+
+    private static String pluralize(long number, String noun) {
+        return number + " " + noun + (number == 1 ? "" : "s");
+    }
+}

@@ -1,0 +1,255 @@
+package coterie.replication.safety;
+
+import java.util.ArrayList;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import java.util.Comparator;
+import java.util.function.Function;
+import coterie.replication.api.Health;
+import coterie.replication.api.Lag;
+import coterie.replication.api.LagReport;
+import java.util.List;
+import coterie.ring.NodeId;
+import org.jspecify.annotations.Nullable;
+import coterie.ring.PartitionId;
+import coterie.replication.api.Failure.ReplicaState;
+import coterie.ring.Ring;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import coterie.ring.Member;
+
+/** Assesses the cluster from its members' reports. The verdict is that of the worst finding. */
+public final class ClusterSafety {
+
+    private final Ring ring;
+    private final SortedSet<Integer> replicaCounts;
+    private final SortedMap<NodeId, Response> responses;
+    private final SortedMap<NodeId, MemberSafety> reports = new TreeMap<>();
+    private final List<Partition> partitions;
+    private final List<Finding> findings = new ArrayList<>();
+
+    /**
+     * The response of one member.
+     *
+     * @param announcedHealth stands in for a report that is late
+     */
+    public record Response(
+            ReplicaState state, @Nullable MemberSafety report, Health announcedHealth) {}
+
+    /** The replicas of a partition for the largest N in use, in the global list's order. */
+    public record Partition(
+            PartitionId id, List<NodeId> replicas, List<NodeId> missing, List<NodeId> unverified) {
+
+        private List<NodeId> first(int n) {
+            return replicas.stream().limit(n).toList();
+        }
+
+        private long countHealthy(List<NodeId> nodes) {
+            return nodes.stream()
+                    .filter(node -> !missing.contains(node) && !unverified.contains(node))
+                    .count();
+        }
+    }
+
+    /**
+     * @param ring the ring that serves reads
+     * @param replicaCounts every N in use
+     */
+    public ClusterSafety(
+            Ring ring, SortedSet<Integer> replicaCounts, SortedMap<NodeId, Response> responses) {
+        this.ring = ring;
+        this.replicaCounts = replicaCounts;
+        this.responses = responses;
+        responses.forEach((member, response) -> {
+            if (response.report != null) {
+                reports.put(member, response.report);
+            }
+        });
+        this.partitions = ring.partitioner().all().stream().map(this::partition).toList();
+        if (ring.hasSeveralRegions()) {
+            ring.regions().forEach(this::checkRegion);
+        }
+        replicaCounts.forEach(this::checkReplicaCount);
+        // Missing and sick members come first, because they are why other members hold hints.
+        responses.entrySet().stream()
+                .filter(member -> !isInUnreachableRegion(member.getKey()))
+                .sorted(Comparator.comparing(member -> !isMissingOrSick(member.getKey())))
+                .forEach(member -> checkMember(member.getKey(), member.getValue()));
+        // Hints and pending repairs have findings of their own.
+        List.of(Lag.Kind.STRONG, Lag.Kind.ORDINARY, Lag.Kind.METADATA).forEach(this::checkLag);
+        findings.sort(Comparator.comparing(Finding::verdict).reversed());
+    }
+
+    public static SortedSet<Integer> replicaCountsInUse(ClusterMetadata metadata) {
+        SortedSet<Integer> replicaCounts = new TreeSet<>(List.of(BucketProperties.DEFAULT.n()));
+        metadata.buckets().values().forEach(bucket -> replicaCounts.add(bucket.n()));
+        if (metadata.strong().isInUse()) {
+            replicaCounts.add(metadata.strong().replicaCount());
+        }
+        return replicaCounts;
+    }
+
+    public Verdict verdict() {
+        return findings.isEmpty() ? Verdict.SAFE : findings.getFirst().verdict();
+    }
+
+    /** The most severe first. */
+    public List<Finding> findings() {
+        return List.copyOf(findings);
+    }
+
+    public List<Partition> partitions() {
+        return partitions;
+    }
+
+    public List<Lag> lags() {
+        SortedMap<NodeId, LagReport> lags = new TreeMap<>();
+        reports.forEach((member, report) -> lags.put(member, report.lag()));
+        return LagReport.combine(lags);
+    }
+
+    /** Whether every member that stores data has reported its lag. */
+    public boolean isLagKnown() {
+        return ring.members().stream()
+                .filter(Member::canOwnPartitions)
+                .allMatch(member -> {
+                    MemberSafety report = reports.get(member.id());
+                    return report != null && !report.lag().equals(LagReport.UNKNOWN);
+                });
+    }
+
+    private Partition partition(PartitionId id) {
+        List<NodeId> replicas = ring.replicas(id).nodes(replicaCounts.last());
+        return new Partition(
+                id,
+                replicas,
+                replicas.stream().filter(node -> isMissing(node) || cannotStore(node, id)).toList(),
+                replicas.stream().filter(node -> isUnverified(node, id)).toList());
+    }
+
+    /** A member that rejects the request is running, so it does not count as missing. */
+    private boolean isMissing(NodeId member) {
+        Response response = responses.get(member);
+        return response == null
+                || (response.state != ReplicaState.OK && response.state != ReplicaState.FAILED);
+    }
+
+    private boolean isMissingOrSick(NodeId member) {
+        MemberSafety report = reports.get(member);
+        return report == null ? isMissing(member) : report.health().isDiskFault();
+    }
+
+    private boolean cannotStore(NodeId member, PartitionId partition) {
+        MemberSafety report = reports.get(member);
+        // A failure that has stopped only some shards leaves the others working.
+        return report != null
+                && ((report.health().isDiskUnusable() && report.stoppedPartitions().isEmpty())
+                        || report.stoppedPartitions().contains(partition.value()));
+    }
+
+    private boolean isUnverified(NodeId member, PartitionId partition) {
+        return reports.values().stream()
+                .map(report -> report.unverified().getOrDefault(member.value(), Set.of()))
+                .anyMatch(unverified -> unverified.contains(partition.value()));
+    }
+
+    /** The advice for one missing member, to replace it, is wrong if its region is cut off. */
+    private boolean isInUnreachableRegion(NodeId node) {
+        return ring.hasSeveralRegions()
+                && ring.member(node)
+                        .map(Member::region)
+                        .filter(region -> ring.regions().contains(region) && isUnreachable(region))
+                        .isPresent();
+    }
+
+    private boolean isUnreachable(String region) {
+        return ring.members(region).stream().map(Member::id).allMatch(this::isMissing);
+    }
+
+    private void checkRegion(String region) {
+        if (isUnreachable(region)) {
+            findings.add(new Finding.UnreachableRegion(region));
+            return;
+        }
+        int members = ring.localListSize(region);
+        if (members < replicaCounts.last()) {
+            findings.add(new Finding.SmallRegion(region, replicaCounts.last(), members));
+        }
+        if (replicaCounts.stream().anyMatch(n -> lacksLocalMajority(region, n))) {
+            findings.add(new Finding.NoLocalMajority(region));
+        }
+    }
+
+    private boolean lacksLocalMajority(String region, int n) {
+        for (Partition partition : partitions) {
+            List<NodeId> primaries = ring.localPreferenceList(partition.id, n, region).primaries();
+            if (2 * partition.countHealthy(primaries) <= primaries.size()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void checkReplicaCount(int configuredN) {
+        int members = ring.nonStandbyCount();
+        int n = Math.min(configuredN, members);
+        if (members == 1 || n < configuredN) {
+            findings.add(new Finding.SmallCluster(configuredN, members));
+        } else if (n == 1) {
+            findings.add(new Finding.SingleCopy());
+        }
+        int withoutMajority = 0;
+        SortedSet<NodeId> missing = new TreeSet<>();
+        for (Partition partition : partitions) {
+            List<NodeId> replicas = partition.first(n);
+            if (2 * partition.countHealthy(replicas) <= n) {
+                withoutMajority++;
+                replicas.stream().filter(partition.missing::contains).forEach(missing::add);
+            }
+        }
+        if (withoutMajority > 0) {
+            findings.add(new Finding.NoMajority(n, withoutMajority, List.copyOf(missing)));
+        }
+    }
+
+    private void checkMember(NodeId member, Response response) {
+        MemberSafety report = response.report;
+        if (report != null) {
+            for (MemberFault fault : MemberFault.values()) {
+                if (fault.isIn(report)) {
+                    findings.add(new Finding.Reported(member, fault));
+                }
+            }
+        } else if (response.state == ReplicaState.TIMEOUT
+                && response.announcedHealth.isDiskFault()) {
+            findings.add(new Finding.Sick(member, response.announcedHealth));
+        } else if (isMissing(member)) {
+            findings.add(new Finding.Unreachable(member, count(member, Partition::replicas)));
+        } else {
+            findings.add(new Finding.Unreported(member));
+        }
+        long unverified = count(member, Partition::unverified);
+        if (unverified > 0) {
+            findings.add(new Finding.Unverified(member, unverified));
+        }
+    }
+
+    private long count(NodeId member, Function<Partition, List<NodeId>> role) {
+        return partitions.stream().map(role).filter(nodes -> nodes.contains(member)).count();
+    }
+
+    private void checkLag(Lag.Kind kind) {
+        List<NodeId> members =
+                lags().stream()
+                        .filter(lag -> lag.kind() == kind)
+                        .map(lag -> new NodeId(lag.member()))
+                        .filter(reports::containsKey)
+                        .toList();
+        if (!members.isEmpty()) {
+            findings.add(new Finding.Lagging(kind, members));
+        }
+    }
+}

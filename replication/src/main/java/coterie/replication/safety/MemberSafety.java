@@ -1,0 +1,64 @@
+package coterie.replication.safety;
+
+import coterie.replication.membership.ClockStatus;
+import java.util.Collection;
+import coterie.replication.api.Health;
+import coterie.replication.api.LagReport;
+import java.util.List;
+import java.util.Map;
+import coterie.ring.NodeId;
+import coterie.storage.PendingRepair;
+import java.util.Set;
+import coterie.replication.api.StrongStatus;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** The facts in one member's report that the verdict depends on. */
+public interface MemberSafety {
+
+    boolean ready();
+
+    Health health();
+
+    /** Whether a shard rejects writes for lack of space. */
+    boolean full();
+
+    /** The partitions of the shards that have stopped. */
+    Set<Integer> stoppedPartitions();
+
+    boolean hasCorruptShard();
+
+    long unrepairedRows();
+
+    long divergedUpdates();
+
+    boolean hasHints();
+
+    /** For each member, the partitions in which it may lack writes that no hint will deliver. */
+    Map<String, Set<Integer>> unverified();
+
+    StrongStatus strong();
+
+    /** The members that must confirm that a copied data directory is current. */
+    List<String> awaitedMembers();
+
+    ClockStatus clock();
+
+    LagReport lag();
+
+    /** Derives {@link #unverified} from a member's pending repairs. Both levels are sorted. */
+    static Map<String, Set<Integer>> unverifiedBy(NodeId self, Collection<PendingRepair> repairs) {
+        Map<String, Set<Integer>> partitions = new TreeMap<>();
+        for (PendingRepair repair : repairs) {
+            NodeId target =
+                    switch (repair.reason()) {
+                        case MISSED_HINT -> repair.peer();
+                        case POSSIBLE_DATA_LOSS -> self;
+                    };
+            partitions
+                    .computeIfAbsent(target.value(), _ -> new TreeSet<>())
+                    .add(repair.partition().value());
+        }
+        return partitions;
+    }
+}
