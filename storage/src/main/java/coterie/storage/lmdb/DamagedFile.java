@@ -42,9 +42,12 @@ final class DamagedFile implements DamagedTables {
         this.pageBytes = findPageBytes();
         List<ByteBuffer> metas = new ArrayList<>(List.of(page(0), page(1)));
         metas.sort(Comparator.comparingLong(meta -> meta.getLong(PageValidator.COMMIT_OFFSET)));
-        // A meta page's own number may be the corrupt part, so the shard's state decides.
-        metas.sort(Comparator.comparingLong(this::useCommitOf));
-        long _ = useCommitOf(metas.getLast());
+        // A meta page's own number may be the corrupt part, so the shard's state can overrule it.
+long older = useCommitOf(metas.getFirst());
+long newer = useCommitOf(metas.getLast());
+if (trees.isEmpty() || (newer >= 0 && newer < older)) {
+long _ = useCommitOf(metas.getFirst());
+}
     }
 
     /** The second meta page begins with its number. */
@@ -57,13 +60,12 @@ final class DamagedFile implements DamagedTables {
         return Math.clamp(read(PageValidator.FREE_LIST_OFFSET, Integer.BYTES).getInt(0), 4_096, 1 << 16);
     }
 
-    /** Loads a meta page's catalogue, and returns a number that is higher for a later commit. */
+    /** Loads a meta page's catalogue, and returns the commit number of its state, or -1. */
     private long useCommitOf(ByteBuffer meta) {
         trees.clear();
         ByteBuffer catalogue = meta.slice(PageValidator.CATALOGUE_OFFSET, PageValidator.TREE_BYTES);
         new Walk((name, tree) -> trees.put(new String(name, StandardCharsets.ISO_8859_1).replace("\0", ""), ByteBuffer.wrap(Arrays.copyOf(tree, PageValidator.TREE_BYTES)))).run(catalogue);
-        // Tables without a readable state are the damaged ones, and so the ones that were in use.
-        long[] commit = {trees.containsKey(ShardTable.CHECKSUMS.tableName()) ? Long.MAX_VALUE : -1};
+        long[] commit = {-1};
         forEachRow(ShardTable.SHARD, (_, value) -> {
             try {
                 commit[0] = ShardState.decode(ByteBuffer.wrap(value)).commitNumber();
