@@ -86,6 +86,7 @@ record Greeting(
             case V0_3 -> 0b1011;
             case V0_4 -> 0b1_1011;
             case V0_5 -> 0b11_1011;
+            case V0_6 -> 0b111_1011;
         };
     }
 

@@ -139,6 +139,8 @@ public record ClusterMetadata(
                             .with(membership.skipToEpoch(generation.epoch()), addresses);
             case Command.Identify identify -> setClusterId(identify.id());
             case Command.SetDisk set -> set(set);
+            case Command.BeginEpoch _ ->
+                    with(membership.skipToEpoch(membership.epoch().next()), strong);
             case Command.SetStrongCopies set ->
                     with(membership, strong.withReplicaCount(set.copies()));
             case Command.AcceptLoss accept -> acceptLoss(accept.at());

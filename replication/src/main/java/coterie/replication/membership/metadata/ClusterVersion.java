@@ -5,8 +5,7 @@ package coterie.replication.membership.metadata;
  * release without {@code upgrade.hold}, or an operator finalizes the upgrade. It never falls. Older
  * releases can then neither join the cluster nor open its data directories.
  *
- * <p>All these versions are released, so their formats are frozen. A new format needs a new
- * version.
+ * <p>The formats of a released version are frozen. A new format needs a new version.
  */
 public enum ClusterVersion {
     /** Ordinary keys and ring changes of one member. */
@@ -24,10 +23,13 @@ public enum ClusterVersion {
     V0_4(6, 5),
 
     /** Adds row checksums, touches, expiring maps, health reports and the backup role. */
-    V0_5(7, 6);
+    V0_5(7, 6),
+
+    /** Adds {@link Command.BeginEpoch}. */
+    V0_6(8, 7);
 
     /** The version of this build. */
-    public static final ClusterVersion LATEST = V0_5;
+    public static final ClusterVersion LATEST = V0_6;
 
     private final int metadataFormat;
     private final int directoryFormat;

@@ -198,6 +198,12 @@ public sealed interface Command {
     record SetDisk(NodeId member, long disk) implements Command {}
 
     /**
+     * Begins a new epoch and changes nothing else, which voids the promises that a member has lost
+     * in some partitions. It requires {@link ClusterVersion#V0_6}.
+     */
+    record BeginEpoch() implements Command {}
+
+    /**
      * Sets the number of primaries of strong keys, unless it is already set. Releases without
      * strong keys ignore this command, so it is proposed only if no member runs one.
      */

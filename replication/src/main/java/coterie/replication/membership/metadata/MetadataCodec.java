@@ -84,6 +84,7 @@ public final class MetadataCodec {
     private static final int BEGIN_EMPTINESS_CHECK = 24;
     private static final int CLEAR_EARLIER_N = 25;
     private static final int RAISE_FENCING_FLOOR = 26;
+    private static final int BEGIN_EPOCH = 27;
 
     /**
      * A symbolic replica count, such as "quorum", is encoded as {@link #FIRST_SYMBOLIC_COUNT} plus
@@ -303,6 +304,7 @@ public final class MetadataCodec {
                 out.u8(SET_STRONG_REPLICA_COUNT);
                 out.u8(set.copies());
             }
+            case Command.BeginEpoch _ -> out.u8(BEGIN_EPOCH);
             case Command.AcceptLoss accept -> {
                 out.u8(ACCEPT_LOSS);
                 MembershipCodec.put(out, accept.at());
@@ -381,6 +383,7 @@ public final class MetadataCodec {
             case IDENTIFY -> new Command.Identify(new ClusterId(in.text()));
             case SET_DISK -> new Command.SetDisk(new NodeId(in.text()), in.u64());
             case SET_STRONG_REPLICA_COUNT -> new Command.SetStrongCopies(in.u8());
+            case BEGIN_EPOCH -> new Command.BeginEpoch();
             case ACCEPT_LOSS -> new Command.AcceptLoss(MembershipCodec.readEpoch(in));
             case RAISE_FENCING_FLOOR -> new Command.RaiseFencingFloor(in.varint());
             case ADD_CREDENTIAL -> new Command.AddCredential(Credential.decode(in));

@@ -58,7 +58,8 @@ class ClusterMetadataTest {
                 int nodeNumber = 1 + random.nextInt(8);
                 Member member =
                         new Member(id(nodeNumber), "zone " + nodeNumber % 3, random.nextInt(3));
-                return switch (random.nextInt(18)) {
+                return switch (random.nextInt(19)) {
+                    case 18 -> new Command.BeginEpoch();
                     case 17 -> new Command.RaiseFencingFloor(random.nextLong(1L << 53));
                     case 14 -> new Command.Identify(new ClusterId("00000000000000a" + nodeNumber));
                     case 15, 16 -> new Command.SetDisk(id(nodeNumber), random.nextInt(2));
