@@ -1,20 +1,25 @@
 package coterie.replication;
 
 import coterie.replication.membership.DiskRegistry;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.strong.DiskIdAssignment;
+import coterie.ring.Epoch;
+import coterie.storage.StorageEngine;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads or assigns the id of the disk that stores this node's Paxos promises for strong keys. The
  * id is stored in every partition beside the promises, so that both are lost together. If some
- * partitions have lost it, the whole node gets a new id.
+ * partitions have lost it, only they start again, in a new epoch. If the others cannot be trusted
+ * either, the whole node gets a new id.
  *
  * <p>Runs on the first shard's mailbox.
  */
@@ -29,11 +34,39 @@ final class LocalDiskId {
      */
     private final Deque<Runnable> pendingLookups = new ArrayDeque<>();
 
+    private final boolean isPositionKnown;
     private @Nullable DiskRegistry registry;
+    private long lookupCount;
 
     LocalDiskId(List<Shard> shards) {
         this.shards = shards;
         this.firstShard = shards.getFirst();
+        List<StorageEngine> damaged =
+                shards.stream()
+                        .map(shard -> shard.context().engine())
+                        .filter(StorageEngine::mayHaveLostData)
+                        .toList();
+        this.isPositionKnown =
+                damaged.isEmpty()
+                        || (canKeepId()
+                                && damaged.size() < shards.size()
+                                && damaged.stream()
+                                        .allMatch(engine -> engine.recoveredCommitNumber() > 0));
+    }
+
+    /**
+     * Whether the rollback check can use the shards' commit numbers at start-up. Without them, a
+     * shard that has lost data could hide a rollback of the others, so they lose their votes too.
+     */
+    boolean isPositionKnown() {
+        return isPositionKnown;
+    }
+
+    /** An unregistered disk has never voted, so a new id costs it nothing. */
+    private boolean canKeepId() {
+        ClusterMetadata metadata = firstShard.context().rings().metadata();
+        return metadata.supports(ClusterVersion.V0_6)
+                && metadata.strong().disks().containsKey(firstShard.context().self());
     }
 
     /**
@@ -43,11 +76,15 @@ final class LocalDiskId {
      */
     void load(DiskRegistry registry) {
         this.registry = registry;
-        reload();
+        lookUp(isPositionKnown && canKeepId());
     }
 
     void reload() {
-        enqueueLookup(false, () -> {});
+        lookUp(canKeepId());
+    }
+
+    private void lookUp(boolean keepsId) {
+        enqueueLookup(keepsId ? DiskIdAssignment.NONE : DiskIdAssignment.WHERE_MISSING, () -> {});
     }
 
     /** See {@link DiskRegistry#requestStrongKeys}. */
@@ -64,23 +101,24 @@ final class LocalDiskId {
         if (registry == null) {
             onDurable.run();
         } else {
-            enqueueLookup(true, onDurable);
+            enqueueLookup(DiskIdAssignment.ALL, onDurable);
         }
     }
 
-    private void enqueueLookup(boolean forceNewId, Runnable onDurable) {
-        pendingLookups.add(() -> collectIds(forceNewId, onDurable));
+    private void enqueueLookup(DiskIdAssignment assignment, Runnable onDurable) {
+        pendingLookups.add(() -> collectIds(assignment, onDurable));
         if (pendingLookups.size() == 1) {
             pendingLookups.getFirst().run();
         }
     }
 
-    private void collectIds(boolean forceNewId, Runnable onDurable) {
+    private void collectIds(DiskIdAssignment assignment, Runnable onDurable) {
+        lookupCount++;
         long candidateId = firstShard.context().environment().random().nextLong();
-        Set<Long> foundIds = new TreeSet<>();
+        List<Optional<Long>> foundIds = new ArrayList<>();
         List<Shard> pendingShards = new ArrayList<>(shards);
         for (Shard shard : shards) {
-            Consumer<Set<Long>> onShardIds =
+            Consumer<List<Optional<Long>>> onShardIds =
                     ids ->
                             firstShard.post(() -> {
                                 foundIds.addAll(ids);
@@ -89,21 +127,39 @@ final class LocalDiskId {
                                     onIdsCollected(foundIds, onDurable);
                                 }
                             });
-            shard.post(() -> shard.strongShard().assignDiskId(candidateId, forceNewId, onShardIds));
+            shard.post(() -> shard.strongShard().assignDiskId(candidateId, assignment, onShardIds));
         }
     }
 
-    private void onIdsCollected(Set<Long> ids, Runnable onDurable) {
-        if (ids.size() > 1) {
-            collectIds(true, onDurable);
+    private void onIdsCollected(List<Optional<Long>> foundIds, Runnable onDurable) {
+        List<Long> ids = foundIds.stream().flatMap(Optional::stream).distinct().toList();
+        if (ids.size() != 1) {
+            collectIds(DiskIdAssignment.ALL, onDurable);
             return;
         }
         pendingLookups.remove();
         if (pendingLookups.isEmpty()) {
-            Objects.requireNonNull(registry).onDiskId(ids.iterator().next());
+            Objects.requireNonNull(registry).onDiskId(ids.getFirst());
+            if (foundIds.contains(Optional.<Long>empty())) {
+                replaceLostRows(ids.getFirst());
+            }
         } else {
             pendingLookups.getFirst().run();
         }
         onDurable.run();
+    }
+
+    /** Nothing is stored before the epoch has begun, so a restart finds the same rows missing. */
+    private void replaceLostRows(long id) {
+        long lookup = lookupCount;
+        Consumer<Epoch> onBegun =
+                epoch -> {
+                    if (lookup == lookupCount) {
+                        for (Shard shard : shards) {
+                            shard.post(() -> shard.strongShard().replaceLostRows(id, epoch));
+                        }
+                    }
+                };
+        Objects.requireNonNull(registry).beginEpoch(onBegun);
     }
 }

@@ -10,7 +10,6 @@ import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.MemberState;
 import coterie.ring.NodeId;
-import coterie.storage.StorageEngine;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -97,11 +96,11 @@ final class ShardGroup implements RingPort, RollbackPort {
 
     @Override
     public long recoveredPosition() {
-        List<StorageEngine> engines =
-                shards.stream().map(shard -> shard.context().engine()).toList();
-        return engines.stream().anyMatch(StorageEngine::mayHaveLostData)
-                ? Long.MAX_VALUE
-                : engines.stream().mapToLong(StorageEngine::recoveredCommitNumber).sum();
+        return diskId.isPositionKnown()
+                ? shards.stream()
+                        .mapToLong(shard -> shard.context().engine().recoveredCommitNumber())
+                        .sum()
+                : Long.MAX_VALUE;
     }
 
     @Override

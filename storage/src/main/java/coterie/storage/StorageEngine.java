@@ -37,7 +37,7 @@ public interface StorageEngine {
      */
     long lastCommitNumber();
 
-    /** The {@link #lastCommitNumber} that was found on disk when the shard was opened. */
+    /** The {@link #lastCommitNumber} that the previous run had reached, or 0 if it is unknown. */
     long recoveredCommitNumber();
 
     /**

@@ -5,8 +5,10 @@ import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.RegisteredDisk;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
+import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +39,7 @@ public final class DiskRegistration implements DiskRegistry {
     private @Nullable Command lastProposed;
     private boolean areStrongKeysRequested;
     private int attempts;
+    private long epochRequests;
 
     /**
      * Must be called before the metadata log starts.
@@ -71,6 +74,30 @@ public final class DiskRegistration implements DiskRegistry {
         areStrongKeysRequested |= isSupported;
         proposeIfNeeded();
         return isSupported;
+    }
+
+    @Override
+    public void beginEpoch(Consumer<Epoch> listener) {
+        proposeEpoch(++epochRequests, 0, listener);
+    }
+
+    /** Only its own proposal proves that an epoch is new, because this node's view may be stale. */
+    private void proposeEpoch(long request, int failures, Consumer<Epoch> listener) {
+        if (request != epochRequests) {
+            return;
+        }
+        metadataLog.propose(
+                new Command.BeginEpoch(),
+                TIMEOUT_NANOS,
+                result -> {
+                    if (result instanceof ProposalResult.Committed(ClusterMetadata state)) {
+                        listener.accept(state.membership().epoch());
+                    } else {
+                        environment.schedule(
+                                RETRY_BACKOFF.jitteredDelayNanos(failures, environment.random()),
+                                () -> proposeEpoch(request, failures + 1, listener));
+                    }
+                });
     }
 
     /** Whether the metadata has this node's current disk id. */

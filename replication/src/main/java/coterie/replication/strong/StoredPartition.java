@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The content of a partition row, which holds the partition's disk id and acceptor state. If the
- * row is missing, the disk was lost or never used.
+ * row is missing, the partition's votes are lost, or the disk was never used.
  *
  * <p>The encoding is the disk id as a u64, then the state, if any, as {@link RegisterCodec} writes
  * it.
@@ -50,19 +50,30 @@ record StoredPartition(long diskId, @Nullable PartitionState state) {
         new StoredPartition(before.diskId, state).writeTo(rows);
     }
 
-    /**
-     * Stores the disk id unless the partition already has one, and returns the resulting id.
-     *
-     * @param replaceExisting whether to replace an existing id too, which discards the acceptor
-     *     state
-     */
-    static long assignDiskId(RegisterRows rows, long id, boolean replaceExisting) {
+    /** Returns the partition's resulting disk id, or empty if it still has no row. */
+    static Optional<Long> assignDiskId(RegisterRows rows, long id, DiskIdAssignment assignment) {
         StoredPartition before = decode(rows.partitionRow());
-        if (before != null && !replaceExisting) {
-            return before.diskId;
+        if (assignment == DiskIdAssignment.ALL
+                || (assignment == DiskIdAssignment.WHERE_MISSING && before == null)) {
+            new StoredPartition(id, null).writeTo(rows);
+            return Optional.of(id);
         }
-        new StoredPartition(id, null).writeTo(rows);
-        return id;
+        return Optional.ofNullable(before).map(StoredPartition::diskId);
+    }
+
+    /**
+     * Replaces a lost row with that of a node that was no replica before the epoch. It therefore
+     * starts empty and incomplete, in that epoch or a later one.
+     *
+     * @return whether the row was still lost
+     */
+    static boolean replaceIfLost(RegisterRows rows, long diskId, long epoch) {
+        boolean isLost = decode(rows.partitionRow()) == null;
+        if (isLost) {
+            new StoredPartition(diskId, PartitionState.initial(epoch - 1, ReplicaRole.NONE))
+                    .writeTo(rows);
+        }
+        return isLost;
     }
 
     /**

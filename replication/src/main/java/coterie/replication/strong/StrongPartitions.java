@@ -56,6 +56,10 @@ final class StrongPartitions {
      */
     private final JobQueue<RegisterCatchUp, Long> jobs;
 
+    /** The partitions without a row, which wait for {@link #replaceLostRows}. */
+    private final Set<PartitionId> lostRows = new TreeSet<>();
+
+    private long diskIdLookups;
     private @Nullable Epoch ringChangeEpoch;
     private @Nullable RegisteredDisk disk;
     private boolean hasDiskId;
@@ -81,44 +85,73 @@ final class StrongPartitions {
     }
 
     /** See {@link StrongShard#assignDiskId}. */
-    void assignDiskId(long id, boolean replaceExisting, Consumer<Set<Long>> onDurable) {
+    void assignDiskId(
+            long id, DiskIdAssignment assignment, Consumer<List<Optional<Long>>> onDurable) {
         hasDiskId = false;
+        diskIdLookups++;
+        lostRows.clear();
         advanceAllPartitions();
-        List<Long> ids = new ArrayList<>();
+        List<Optional<Long>> ids = new ArrayList<>();
         for (PartitionId partition : partitions) {
-            assignDiskId(
+            updateUntilDurable(
                     partition,
+                    diskIdLookups,
                     RegisterRowUpdate.of(
-                            rows -> StoredPartition.assignDiskId(rows, id, replaceExisting)),
+                            rows -> StoredPartition.assignDiskId(rows, id, assignment)),
                     assignedId -> {
                         ids.add(assignedId);
+                        if (assignedId.isEmpty()) {
+                            lostRows.add(partition);
+                        }
                         if (ids.size() == partitions.size()) {
                             hasDiskId = true;
                             advanceAllPartitions();
-                            onDurable.accept(new TreeSet<>(ids));
+                            onDurable.accept(ids);
                         }
                     });
         }
         if (partitions.isEmpty()) {
-            onDurable.accept(Set.of());
+            onDurable.accept(ids);
         }
     }
 
-    private void assignDiskId(
-            PartitionId partition, RegisterRowUpdate<Long> update, Consumer<Long> onDurable) {
-        Runnable retry = () -> assignDiskId(partition, update, onDurable);
+    /** See {@link StrongShard#replaceLostRows}. */
+    void replaceLostRows(long diskId, Epoch epoch) {
+        for (PartitionId partition : List.copyOf(lostRows)) {
+            updateUntilDurable(
+                    partition,
+                    diskIdLookups,
+                    RegisterRowUpdate.of(
+                            rows -> StoredPartition.replaceIfLost(rows, diskId, epoch.value())),
+                    _ -> {
+                        if (lostRows.remove(partition) && lostRows.isEmpty()) {
+                            advanceAllPartitions();
+                        }
+                    });
+        }
+    }
+
+    /** Gives up once a later lookup has begun, which may have found a later loss. */
+    private <T> void updateUntilDurable(
+            PartitionId partition, long lookup, RegisterRowUpdate<T> update, Consumer<T> onDurable) {
+        if (lookup != diskIdLookups) {
+            return;
+        }
+        Runnable retry = () -> updateUntilDurable(partition, lookup, update, onDurable);
         shard.engine()
                 .updateRegisters(
                         partition,
                         update,
                         RegisterUpdateListener.of(
-                                onDurable, () -> shard.environment().schedule(RETRY_NANOS, retry)));
+                                result -> {
+                                    if (lookup == diskIdLookups) {
+                                        onDurable.accept(result);
+                                    }
+                                },
+                                () -> shard.environment().schedule(RETRY_NANOS, retry)));
     }
 
-    /**
-     * Checks that the row with the partition's state is still readable. Losing it counts as losing
-     * the disk.
-     */
+    /** Checks that the row with the partition's state is still readable. */
     void checkPartitionRow(PartitionId partition) {
         if (states.containsKey(partition)) {
             Consumer<Boolean> onChecked =
@@ -185,7 +218,9 @@ final class StrongPartitions {
         RegisteredDisk registeredDisk = metadata.disks().get(shard.self());
         disk = registeredDisk;
         if (registeredDisk != null && hasDiskId) {
-            partitions.forEach(partition -> advancePartition(partition, registeredDisk));
+            partitions.stream()
+                    .filter(partition -> !lostRows.contains(partition))
+                    .forEach(partition -> advancePartition(partition, registeredDisk));
         }
     }
 
@@ -232,7 +267,8 @@ final class StrongPartitions {
         PartitionState state = stored.state();
         if (stored.diskId() != registeredDisk.id()
                 || state == null
-                || state.epoch() != shard.epoch().value()) {
+                || state.epoch() != shard.epoch().value()
+                || state.role() != roleIn(partition)) {
             return; // the stored row is ahead of this node's view of the metadata log
         }
         states.put(partition, state);

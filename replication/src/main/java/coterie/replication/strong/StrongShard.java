@@ -25,6 +25,7 @@ import coterie.replication.strong.transaction.Transactions;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest.ReadRange;
 import coterie.replication.transport.message.RegisterRequest;
+import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -33,7 +34,7 @@ import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.version.Value;
 import java.util.List;
-import java.util.Set;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -264,14 +265,23 @@ public final class StrongShard {
     }
 
     /**
-     * Assigns the disk id to the partitions that have none.
+     * Reads the partitions' disk ids, after assigning a new one to some. Those take part in no
+     * quorum until it is in the cluster metadata.
      *
-     * @param replaceExisting whether to replace existing ids too. The node then discards its
-     *     promises, and takes part in no quorum until the new id is in the cluster metadata.
-     * @param onDurable receives the partitions' ids once they are durable
+     * @param onDurable receives each partition's durable id, or empty if it has lost its row
      */
-    public void assignDiskId(long id, boolean replaceExisting, Consumer<Set<Long>> onDurable) {
-        partitions.assignDiskId(id, replaceExisting, onDurable);
+    public void assignDiskId(
+            long id, DiskIdAssignment assignment, Consumer<List<Optional<Long>>> onDurable) {
+        partitions.assignDiskId(id, assignment, onDurable);
+    }
+
+    /**
+     * Lets the partitions that had no row at the last {@link #assignDiskId} catch up.
+     *
+     * @param epoch must have begun since then, so that it voids their lost promises
+     */
+    public void replaceLostRows(long diskId, Epoch epoch) {
+        partitions.replaceLostRows(diskId, epoch);
     }
 
     /** Advances the partitions to the epoch that the node knows at start-up. */

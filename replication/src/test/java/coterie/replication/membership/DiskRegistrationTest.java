@@ -12,6 +12,7 @@ import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
 import coterie.ring.PendingRingChange.Step;
 import coterie.ring.RingChange;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -86,6 +87,24 @@ class DiskRegistrationTest {
         voters.forEach(cluster::start);
         cluster.advanceNanos(40 * SECOND);
         assertThat(isRegistered(cluster, N4)).isTrue();
+    }
+
+    @Test
+    void requestForAnEpochIsRetriedUntilVotersAreAvailable() {
+        RingTestCluster cluster = bootstrappedCluster(4);
+        List<NodeId> voters = List.of(N1, N2, N3);
+        List<Epoch> epochs = new ArrayList<>();
+        voters.forEach(cluster::crash);
+        cluster.node(N4).registration.beginEpoch(epochs::add);
+        cluster.advanceNanos(60 * SECOND);
+        assertThat(epochs).isEmpty();
+
+        voters.forEach(cluster::start);
+        cluster.advanceNanos(40 * SECOND);
+
+        assertThat(epochs)
+                .containsExactly(state(cluster, N1).membership().epoch())
+                .doesNotContain(Epoch.FIRST);
     }
 
     /** An older version would skip the first command, and then fail to read the next snapshot. */

@@ -365,7 +365,7 @@ class StrongRepairTest {
     }
 
     @Test
-    void corruptPartitionRowIsDetectedAndTreatedAsALostDisk() {
+    void corruptPartitionRowIsTreatedAsALostDiskBeforeVersion06() {
         putOrDelete(cluster, "n1", "k", "v");
         cluster.shard("n2").requestFlush();
         cluster.advanceMillis(20);

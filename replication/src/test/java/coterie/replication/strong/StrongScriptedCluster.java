@@ -8,9 +8,11 @@ import coterie.replication.api.ListRequest;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
+import coterie.replication.membership.DiskRegistry;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.testkit.ScriptedCluster;
+import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -21,6 +23,7 @@ import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,9 +43,30 @@ final class StrongScriptedCluster {
 
     /** Records the node's disk id in the cluster metadata, now and whenever it changes. */
     static void registerDisk(ScriptedCluster cluster, String node) {
-        cluster.node(node)
-                .loadDiskId(disk ->
-                        cluster.applyMetadata(new Command.SetDisk(ScriptedCluster.id(node), disk)));
+        registerDisk(cluster, node, Runnable::run);
+    }
+
+    /**
+     * @param epochRequests receives a task that begins each epoch that the node requests
+     */
+    static void registerDisk(
+            ScriptedCluster cluster, String node, Consumer<Runnable> epochRequests) {
+        DiskRegistry registry =
+                new DiskRegistry() {
+                    @Override
+                    public void onDiskId(long id) {
+                        cluster.applyMetadata(new Command.SetDisk(ScriptedCluster.id(node), id));
+                    }
+
+                    @Override
+                    public void beginEpoch(Consumer<Epoch> listener) {
+                        epochRequests.accept(() -> {
+                            cluster.applyMetadata(new Command.BeginEpoch());
+                            listener.accept(cluster.membership().epoch());
+                        });
+                    }
+                };
+        cluster.node(node).loadDiskId(registry);
     }
 
     /** Starts a cluster whose disks are all registered. */

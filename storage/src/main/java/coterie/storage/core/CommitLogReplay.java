@@ -125,6 +125,13 @@ final class CommitLogReplay {
                 || (mark == null ? tables.checksums().isEnabled() : lastEntry < mark.synced());
     }
 
+    /** Only the mark tells how far a shard had come before it lost data. Returns 0 if unknown. */
+    long reachedCommitNumber(ShardState recovered) {
+        return recovered.mayHaveLostData() && commitLog.markAtStart() == null
+                ? 0
+                : recovered.commitNumber();
+    }
+
     /** The Merkle trees, after {@link #recover}. */
     TreeUpdater trees() {
         return treeRecovery.trees();
@@ -141,7 +148,12 @@ final class CommitLogReplay {
         }
         highestCounter =
                 Math.max(highestCounter, Math.max(lastState.sequence(), lastState.commitNumber()));
-        return new ShardState(0, highestCounter, false, highestCounter, true, 0);
+        // Peers check the sum of the shards' commit numbers. A lower number would look like a
+        // rollback of the other shards, and a higher one could hide it.
+        LogMark mark = commitLog.markAtStart();
+        long storedCommit = Math.max(lastState.commitNumber(), tables.readPartialFlushCommit());
+        long commit = mark == null ? highestCounter : Math.max(storedCommit, mark.synced());
+        return new ShardState(0, highestCounter, false, commit, true, 0);
     }
 
     private ShardState replay(LogTail tail, ShardState storedState) throws IOException {

@@ -113,7 +113,7 @@ public final class Engine implements StorageEngine {
                         hash,
                         runtime.logger());
         ShardState recoveredState = replay.recover();
-        recoveredCommitNumber = recoveredState.commitNumber();
+        recoveredCommitNumber = replay.reachedCommitNumber(recoveredState);
         dotSequence = new DotSequence(recoveredState, runId, runtime.random());
         ShardTrees trees =
                 new ShardTrees(

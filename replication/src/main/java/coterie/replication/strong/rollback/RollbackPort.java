@@ -17,7 +17,7 @@ public interface RollbackPort {
 
     /**
      * The value of {@link #position} recovered from disk at start-up, or {@code Long.MAX_VALUE} if
-     * a shard is known to be empty.
+     * it was lost with a shard's data.
      */
     long recoveredPosition();
 
