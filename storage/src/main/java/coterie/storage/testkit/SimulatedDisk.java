@@ -440,7 +440,11 @@ public final class SimulatedDisk {
 
     /** Adopts the shard state from a committed transaction, unless the log has a newer state. */
     void onCommitted() throws IOException {
-        byte[] row = table(ShardTable.SHARD).firstEntry().getValue();
+        Map.Entry<byte[], byte[]> first = table(ShardTable.SHARD).firstEntry();
+        if (first == null || Arrays.equals(first.getKey(), Tables.PARTIAL_FLUSH_KEY)) {
+            return; // a salvage stores the state after the rows
+        }
+        byte[] row = first.getValue();
         try {
             ShardState stored = ShardState.decode(ByteBuffer.wrap(row));
             if (state == null || stored.commitNumber() >= state.commitNumber()) {
