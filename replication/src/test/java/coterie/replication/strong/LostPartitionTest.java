@@ -14,6 +14,7 @@ import coterie.replication.testkit.ScriptedCluster;
 import coterie.ring.PartitionId;
 import coterie.storage.ShardTable;
 import coterie.storage.table.RegisterRowReader;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -89,6 +90,23 @@ class LostPartitionTest {
         finishJoin();
 
         assertReadableWithout("n1");
+    }
+
+    @Test
+    void salvageOfAVanishedRowSparesTheNeighbouringPartitions() throws IOException {
+        cluster.stop("n2");
+        cluster.disk("n2")
+                .loseRow(
+                        ShardTable.REGISTERS,
+                        RegisterRowReader.partitionRowKey(new PartitionId(1)));
+        cluster.salvage("n2");
+        cluster.crash("n1");
+        start(cluster, "n2");
+        cluster.advanceMillis(6_000);
+
+        assertThat(keys)
+                .map(key -> read(cluster, "n2", key))
+                .containsExactly("v", "QuorumNotMet", "v", "v");
     }
 
     @Test

@@ -9,6 +9,7 @@ import coterie.storage.codec.KeyCodec;
 import coterie.storage.binary.MalformedException;
 import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
+import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.table.RowKeys;
 import coterie.storage.ShardTable;
@@ -68,9 +69,21 @@ final class TableSalvage {
                 }
             });
         }
+        if (table == ShardTable.REGISTERS) {
+            partitioner.all().forEach(this::markPartitionRowIfMissing);
+        }
         boolean isIndexIntact = damaged.forEachRow(index, this::onIndexRow);
         undecided.forEachRow(table, (key, value) -> onUnindexedRow(key, value, isIndexIntact));
         checksums.findGaps(table, copy, (from, to, isCertain) -> listener.onGap(from, to, isCertain || !(isIntact || isIndexIntact)));
+    }
+
+    /** Its key is known without an index. As a gap, it would void the previous partition too. */
+    private void markPartitionRowIfMissing(PartitionId partition) {
+        byte[] key = RowKeys.partition(partition);
+        if (copy.get(table, key) == null
+                && checksums.judge(table, key, CORRUPT) == Verdict.WRONG_VALUE) {
+            copy.put(table, key, CORRUPT);
+        }
     }
 
     private void onRow(byte[] key, byte[] value) {
