@@ -82,7 +82,7 @@ class JoinCodecTest {
                                 + "00"
                                 + "00"
                                 + "010203"
-                                + "07");
+                                + "08");
         assertThat(
                         HexFormat.of()
                                 .formatHex(
