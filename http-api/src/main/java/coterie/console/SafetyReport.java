@@ -38,7 +38,8 @@ public record SafetyReport(
         long unrepairedRows,
         List<String> bucketsShortOfIdSpace,
         Health health,
-        LagReport lag)
+        LagReport lag,
+        Map<String, Set<Integer>> uncopied)
         implements MemberSafety {
 
     /** Version 0.5 cannot read two newer states, which other parts of the assessment reveal. */
@@ -79,6 +80,8 @@ public record SafetyReport(
                             "health",
                             Health.HEALTHY,
                             "lag",
-                            LagReport.UNKNOWN),
+                            LagReport.UNKNOWN,
+                            "uncopied",
+                            Map.of()),
                     TIMEOUT);
 }

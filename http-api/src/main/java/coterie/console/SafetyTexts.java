@@ -64,6 +64,11 @@ final class SafetyTexts {
                     text(
                             "%s may lack writes in %s. Wait for anti-entropy repair.",
                             member.value(), pluralize(partitions, "partition"));
+            case Finding.Uncopied(String bucket, int done, int partitions) ->
+                    text(
+                            "The n of the bucket '%s' was raised, and its keys are being copied: %s of"
+                                    + " %s partitions are done. This ends only while all members run.",
+                            bucket, done, partitions);
             case Finding.Lagging(Lag.Kind kind, List<NodeId> members) ->
                     text(
                             "%s may lack %s. Keep all members running and connected until repair finishes.",

@@ -71,7 +71,8 @@ class SafetyAssessmentTest {
                 0,
                 List.of(),
                 Health.HEALTHY,
-                lag);
+                lag,
+                Map.of());
     }
 
     private void setReport(String member, SafetyReport report) {
@@ -224,7 +225,8 @@ class SafetyAssessmentTest {
                         0,
                         List.of(),
                         Health.HEALTHY,
-                        LagReport.UNKNOWN);
+                        LagReport.UNKNOWN,
+                        Map.of());
         NodeId self = new NodeId("n1");
 
         SafetyAssessment safety =
@@ -285,7 +287,8 @@ class SafetyAssessmentTest {
                                     0,
                                     List.of(),
                                     Health.HEALTHY,
-                                    LagReport.UNKNOWN));
+                                    LagReport.UNKNOWN,
+                                    Map.of()));
                     assertVerdict(assess(3, 3), Verdict.DEGRADED, reason);
                 });
     }
@@ -367,6 +370,7 @@ class SafetyAssessmentTest {
     void aReportOfVersion04HasNoCorruptionAndNoLag() throws Exception {
         SafetyReport report = report(LagReport.UNKNOWN);
         ObjectNode older = new JsonMapper().valueToTree(report);
+        older.remove("uncopied");
         older.remove(List.of("corruption", "unrepairedRows", "lag"));
 
         assertThat(SafetyReport.TOPIC.read(older.toString())).isEqualTo(report);

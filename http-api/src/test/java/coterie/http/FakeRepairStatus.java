@@ -1,5 +1,7 @@
 package coterie.http;
 
+import java.util.Map;
+import java.util.Set;
 import coterie.http.admin.RepairStatus;
 import coterie.replication.api.LagReport;
 import coterie.replication.repair.AntiEntropyStatus;
@@ -66,6 +68,11 @@ public final class FakeRepairStatus implements RepairStatus {
     public void collectRepairState(Consumer<RepairState> listener) {
         RepairState snapshot = repairState;
         Thread.ofVirtual().start(() -> listener.accept(snapshot));
+    }
+
+    @Override
+    public void reportUncopied(Consumer<Map<String, Set<Integer>>> listener) {
+        listener.accept(Map.of());
     }
 
     @Override

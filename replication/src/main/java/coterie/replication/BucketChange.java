@@ -111,6 +111,13 @@ final class BucketChange {
                 .start(state);
     }
 
+    /** Reports whether all members have completed the requests that used older metadata. */
+    static void checkDrained(
+            ShardContext shard, MetadataLog log, long timeoutNanos, Consumer<Boolean> listener) {
+        new Check(shard, timeoutNanos, BucketChecks.DRAINED + log.nextSlot(), listener)
+                .start(shard.rings().metadata());
+    }
+
     private long nanosLeft() {
         return Math.max(1, deadlineNanos - shard.environment().nanos());
     }

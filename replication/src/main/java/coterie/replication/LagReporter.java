@@ -58,10 +58,10 @@ final class LagReporter {
         changedAtNanos.forEach((slot, nanos) ->
                 changes.add(new LagReport.Change(slot, (nowNanos - nanos) / NANOS_PER_MILLI)));
         long nextSlot = nextUnstoredSlot();
-        collect(
-                0,
-                new ArrayList<>(),
-                lags -> listener.accept(new LagReport(Lag.longest(lags), nextSlot, changes)));
+        List<Lag> lags = new ArrayList<>();
+        shards.visitInTurn(
+                shard -> shard.reportLag(lags::add),
+                () -> listener.accept(new LagReport(Lag.longest(lags), nextSlot, changes)));
     }
 
     private long nextUnstoredSlot() {
@@ -69,17 +69,5 @@ final class LagReporter {
             return 0;
         }
         return log.hasUnstorableMetadata() ? changedAtNanos.lastKey() : log.nextSlot().number();
-    }
-
-    private void collect(int index, List<Lag> lags, Consumer<List<Lag>> listener) {
-        if (index == shards.size()) {
-            listener.accept(lags);
-            return;
-        }
-        shards.get(index)
-                .post(() -> {
-                    shards.get(index).reportLag(lags::add);
-                    collect(index + 1, lags, listener);
-                });
     }
 }

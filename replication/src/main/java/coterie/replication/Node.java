@@ -345,6 +345,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
             currentShard.adopt(metadata);
             if (shardIndex == 0) {
                 reachability.onRingChanged();
+                repair.onMetadataChanged();
             }
             if (shardIndex + 1 < shards.size()) {
                 adopt(metadata, shardIndex + 1);

@@ -1,5 +1,8 @@
 package coterie.replication;
 
+import java.util.Map;
+import java.util.Set;
+import coterie.replication.safety.MemberSafety;
 import coterie.replication.api.LagReport;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.repair.AntiEntropyStatus;
@@ -23,11 +26,13 @@ public final class NodeRepair {
     private final Shards shards;
     private final AntiEntropyTimer timer;
     private final LagReporter lagReporter;
+    private final RaisedBuckets raisedBuckets;
     private final HintAges hintAges = new HintAges();
 
     NodeRepair(Shards shards, @Nullable MetadataLog metadataLog) {
         this.shards = shards;
         this.lagReporter = new LagReporter(shards, metadataLog);
+        this.raisedBuckets = new RaisedBuckets(shards, metadataLog);
         this.timer =
                 new AntiEntropyTimer(
                         shards.first().context(),
@@ -35,7 +40,20 @@ public final class NodeRepair {
     }
 
     void start() {
-        shards.first().post(timer::start);
+        shards.first().post(() -> {
+            timer.start();
+            onMetadataChanged();
+        });
+    }
+
+    /** Runs on the first shard's mailbox. */
+    void onMetadataChanged() {
+        raisedBuckets.onMetadataChanged();
+    }
+
+    /** Reports {@link MemberSafety#uncopied}. The listener is called on a shard's mailbox. */
+    public void reportUncopied(Consumer<Map<String, Set<Integer>>> listener) {
+        shards.first().post(() -> raisedBuckets.report(listener));
     }
 
     /**
@@ -67,20 +85,10 @@ public final class NodeRepair {
      *     peer
      */
     public void peerStatuses(Consumer<List<PeerRepairStatus>> listener) {
-        collectStatuses(0, new ArrayList<>(), listener);
-    }
-
-    private void collectStatuses(
-            int shard, List<PeerRepairStatus> statuses, Consumer<List<PeerRepairStatus>> listener) {
-        shards.get(shard)
-                .post(() -> {
-                    statuses.addAll(shards.get(shard).antiEntropy().peerStatuses());
-                    if (shard + 1 == shards.size()) {
-                        listener.accept(List.copyOf(statuses));
-                    } else {
-                        collectStatuses(shard + 1, statuses, listener);
-                    }
-                });
+        List<PeerRepairStatus> statuses = new ArrayList<>();
+        shards.visitInTurn(
+                shard -> statuses.addAll(shard.antiEntropy().peerStatuses()),
+                () -> listener.accept(List.copyOf(statuses)));
     }
 
     /** Starts a pass of the scrub on all shards, and then calls back on one of their mailboxes. */

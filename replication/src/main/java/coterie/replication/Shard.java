@@ -1,5 +1,6 @@
 package coterie.replication;
 
+import coterie.replication.repair.ReplicaCountRaiser;
 import coterie.replication.api.Lag;
 import coterie.replication.feed.FeedIndexer;
 import coterie.replication.feed.FeedReplica;
@@ -56,6 +57,7 @@ public final class Shard {
     private final HintDelivery hintDelivery;
     private final AntiEntropy antiEntropy;
     private final OrdinaryLag ordinaryLag;
+    private final ReplicaCountRaiser replicaCountRaiser;
     private final TombstoneCollector tombstoneCollector;
     private final RepairResponder repairResponder;
     private final Scrub scrub;
@@ -91,6 +93,7 @@ public final class Shard {
                 new RepairContext(context, lostWritesTracker, new TreeRebuilder(context));
         this.antiEntropy = new AntiEntropy(repair, droppedHintRepair, partitions);
         this.ordinaryLag = new OrdinaryLag(context, antiEntropy);
+        this.replicaCountRaiser = new ReplicaCountRaiser(context, partitions);
         this.tombstoneCollector =
                 new TombstoneCollector(context, antiEntropy, prunedEntries, partitions);
         this.repairResponder = new RepairResponder(repair, antiEntropy, tombstoneCollector);
@@ -110,6 +113,7 @@ public final class Shard {
         hintDelivery.start();
         antiEntropy.start();
         ordinaryLag.requireComparison();
+        replicaCountRaiser.checkAll();
         tombstoneCollector.start();
         scrub.start();
         transfers.start();
@@ -125,12 +129,14 @@ public final class Shard {
     public void adopt(ClusterMetadata metadata) {
         if (!context.rings().adopt(metadata)) {
             strongShard.onMetadataChanged();
+            replicaCountRaiser.onMetadataChanged();
         } else {
             // Must run before anything can report that fetching is complete.
             strongShard.onRingChanged();
             context.engine().setRegionCount(context.rings().readRing().regions().size());
             antiEntropy.onRingChanged();
             ordinaryLag.requireComparison();
+            replicaCountRaiser.checkAll();
             tombstoneCollector.onRingChanged();
             transfers.onRingChanged();
             context.activeOperations().onRingChanged();
@@ -156,6 +162,7 @@ public final class Shard {
             case WriteRequest.DeliverHint hintRequest -> {
                 ordinaryLag.onHintReceived(from, hintRequest);
                 replica.storeHandedOffRecord(from, hintRequest);
+                replicaCountRaiser.onHintReceived(hintRequest);
             }
             case WriteRequest.ForwardWrite write -> coordinator.onForwardedWrite(from, write);
             case PeerRequest.ListKeys list -> replica.serveKeyListing(from, list);
@@ -226,6 +233,10 @@ public final class Shard {
 
     public TombstoneCollector tombstoneCollector() {
         return tombstoneCollector;
+    }
+
+    ReplicaCountRaiser replicaCountRaiser() {
+        return replicaCountRaiser;
     }
 
     MemberReportService reporting() {

@@ -73,6 +73,22 @@ final class Shards {
         return shards.get(Math.floorMod(hash, shards.size()));
     }
 
+    /** Runs the task on one shard after another, and then {@code onDone} on the last. */
+    void visitInTurn(Consumer<Shard> task, Runnable onDone) {
+        visitFrom(0, task, onDone);
+    }
+
+    private void visitFrom(int index, Consumer<Shard> task, Runnable onDone) {
+        if (index == size()) {
+            onDone.run();
+            return;
+        }
+        get(index).post(() -> {
+            task.accept(get(index));
+            visitFrom(index + 1, task, onDone);
+        });
+    }
+
     void postToAll(Consumer<Shard> task) {
         shards.forEach(shard -> shard.post(() -> task.accept(shard)));
     }

@@ -1,5 +1,7 @@
 package coterie.server;
 
+import java.util.Map;
+import java.util.Set;
 import coterie.http.admin.RepairStatus;
 import coterie.replication.Node;
 import coterie.replication.api.LagReport;
@@ -133,6 +135,11 @@ final class RepairView implements RepairStatus {
                                                     onTreeResult.accept(
                                                             view != null && view.trusted())));
         }
+    }
+
+    @Override
+    public void reportUncopied(Consumer<Map<String, Set<Integer>>> listener) {
+        node.repair().reportUncopied(listener);
     }
 
     @Override

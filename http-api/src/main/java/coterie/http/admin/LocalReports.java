@@ -96,15 +96,18 @@ public record LocalReports(
         CompletableFuture<List<StorageStatistics>> storage = new CompletableFuture<>();
         CompletableFuture<RepairStatus.RepairState> repairState = new CompletableFuture<>();
         CompletableFuture<LagReport> lag = new CompletableFuture<>();
+        CompletableFuture<Map<String, Set<Integer>>> uncopied = new CompletableFuture<>();
+        repairStatus.reportUncopied(uncopied::complete);
         status.storage(storage::complete);
         repairStatus.collectRepairState(repairState::complete);
         repairStatus.reportLag(lag::complete);
-        return CompletableFuture.allOf(storage, repairState, lag)
-                .thenApply(_ -> safety(storage.join(), repairState.join(), lag.join()));
+        return CompletableFuture.allOf(storage, repairState, lag, uncopied)
+                .thenApply(_ -> safety(storage.join(), repairState.join(), lag.join(), uncopied.join()));
     }
 
     private SafetyReport safety(
-            List<StorageStatistics> storage, RepairStatus.RepairState repairState, LagReport lag) {
+            List<StorageStatistics> storage, RepairStatus.RepairState repairState, LagReport lag,
+            Map<String, Set<Integer>> uncopied) {
         Map<Integer, Long> verifiedAtMillis = new TreeMap<>();
         repairState
                 .sessions()
@@ -141,6 +144,7 @@ public record LocalReports(
                         .distinct()
                         .toList(),
                 cluster.healthOf(cluster.self()),
-                lag);
+                lag,
+                uncopied);
     }
 }

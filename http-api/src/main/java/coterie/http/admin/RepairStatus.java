@@ -1,5 +1,7 @@
 package coterie.http.admin;
 
+import java.util.Map;
+import java.util.Set;
 import coterie.replication.api.LagReport;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.PeerRepairStatus;
@@ -47,6 +49,9 @@ public interface RepairStatus {
 
     /** Reports the writes that replicas may lack. The listener is called once, on any thread. */
     void reportLag(Consumer<LagReport> listener);
+
+    /** Reports the partitions that a raised n has yet to reach, by bucket, in the same way. */
+    void reportUncopied(Consumer<Map<String, Set<Integer>>> listener);
 
     /**
      * The state of a node's anti-entropy repair.

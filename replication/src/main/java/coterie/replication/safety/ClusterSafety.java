@@ -73,6 +73,7 @@ public final class ClusterSafety {
             ring.regions().forEach(this::checkRegion);
         }
         replicaCounts.forEach(this::checkReplicaCount);
+        checkRaisedBuckets();
         // Missing and sick members come first, because they are why other members hold hints.
         responses.entrySet().stream()
                 .filter(member -> !isInUnreachableRegion(member.getKey()))
@@ -213,6 +214,18 @@ public final class ClusterSafety {
         if (withoutMajority > 0) {
             findings.add(new Finding.NoMajority(n, withoutMajority, List.copyOf(missing)));
         }
+    }
+
+    private void checkRaisedBuckets() {
+        SortedMap<String, Set<Integer>> uncopied = new TreeMap<>();
+        for (MemberSafety report : reports.values()) {
+            report.uncopied()
+                    .forEach((bucket, ids) ->
+                            uncopied.computeIfAbsent(bucket, _ -> new TreeSet<>()).addAll(ids));
+        }
+        int total = partitions.size();
+        uncopied.forEach((bucket, ids) ->
+                findings.add(new Finding.Uncopied(bucket, total - ids.size(), total)));
     }
 
     private void checkMember(NodeId member, Response response) {

@@ -46,6 +46,12 @@ public interface MemberSafety {
 
     LagReport lag();
 
+    /**
+     * For each bucket whose n was raised, the partitions whose keys may still lack replicas. A
+     * bucket without partitions waits for members that may still write with the earlier n.
+     */
+    Map<String, Set<Integer>> uncopied();
+
     /** Derives {@link #unverified} from a member's pending repairs. Both levels are sorted. */
     static Map<String, Set<Integer>> unverifiedBy(NodeId self, Collection<PendingRepair> repairs) {
         Map<String, Set<Integer>> partitions = new TreeMap<>();
