@@ -446,9 +446,12 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
      * clients should use another node.
      */
     public boolean isStuckOnOldMetadata() {
-        return metadataLog != null
-                && metadataLog.hasUnstorableMetadata()
-                && routingHealthOf(self).isDiskUnusable();
+        if (metadataLog == null) {
+            return false;
+        }
+        boolean mayMissRevocations = metadataLog.hasStoppedLearning() && !credentials().isEmpty();
+        return mayMissRevocations
+                || (metadataLog.hasUnstorableMetadata() && routingHealthOf(self).isDiskUnusable());
     }
 
     @Override

@@ -78,6 +78,7 @@ public final class MetadataLog {
     private Runnable leaderListener = () -> {};
     private long confirmedNanos;
     private volatile @Nullable ClusterMetadata unstorableMetadata;
+    private volatile boolean hasStoppedLearning;
     private volatile MetadataLogView view = MetadataLogView.EMPTY;
     private volatile @Nullable ClusterMetadata publishedMetadata;
 
@@ -171,6 +172,12 @@ public final class MetadataLog {
             applyEffects(log.tick(nowNanos));
         }
         updateUnstorableMetadata();
+        hasStoppedLearning = !hasCapacity();
+    }
+
+    /** Whether changes are dropped, because too many wait for the disk. Thread-safe. */
+    public boolean hasStoppedLearning() {
+        return hasStoppedLearning;
     }
 
     /** Once set, it lasts until the disk has caught up, so that no revoked token returns. */

@@ -194,10 +194,12 @@ class MetadataLogTest {
         assertThat(firstResults).containsExactly(new ProposalResult.Unknown());
         assertThat(cluster.node(N1).metadataLog.awaitingDiskCount())
                 .isEqualTo(MetadataLog.MAX_AWAITING_DISK);
+        assertThat(cluster.node(N1).metadataLog.hasStoppedLearning()).isTrue();
         cluster.areDisksHung = false;
         cluster.advanceNanos(20 * SECOND);
         assertThat(firstResults).hasSize(1);
         assertThat(cluster.node(N1).metadataLog.awaitingDiskCount()).isZero();
+        assertThat(cluster.node(N1).metadataLog.hasStoppedLearning()).isFalse();
         List<ProposalResult> finalResults = propose(cluster, N1, setBucket("c", 3));
         cluster.advanceNanos(10 * SECOND);
         assertThat(finalResults).singleElement().isInstanceOf(ProposalResult.Committed.class);
