@@ -154,7 +154,7 @@ final class SafetyTexts {
     private static String writes(Lag.Kind kind) {
         return switch (kind) {
             case STRONG -> "writes of strong keys";
-            case ORDINARY, RECORDED -> "writes of another region";
+            case ORDINARY, RECORDED -> "writes of ordinary keys";
             case METADATA -> "changes of the cluster metadata";
         };
     }

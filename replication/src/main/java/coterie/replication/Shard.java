@@ -198,6 +198,7 @@ public final class Shard {
 
     void reportLag(Consumer<Lag> lags) {
         ordinaryLag.report(lags);
+        coordinator.reportLag(lags);
         strongShard.reportLag(lags);
     }
 

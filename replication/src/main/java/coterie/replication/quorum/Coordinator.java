@@ -1,5 +1,6 @@
 package coterie.replication.quorum;
 
+import coterie.replication.api.Lag;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
@@ -295,6 +296,10 @@ public final class Coordinator {
                 listener ->
                         listener.accept(
                                 new PeerReply.Refused(request.id(), shard.epoch(), reason)));
+    }
+
+    public void reportLag(Consumer<Lag> lags) {
+        hintWriter.reportLag(lags);
     }
 
     /** Whether this forwarded write has been received before. */

@@ -17,9 +17,10 @@ import java.util.function.Consumer;
 /**
  * Knows which replicas may lack a shard's ordinary writes.
  *
- * <p>Hints and pending repairs record most of them. But a coordinator responds before the other
- * regions do, and may stop before it stores their hints, or lose those with its disk. So when a
- * member of this region returns or is removed, the other regions lag until they have been compared.
+ * <p>Hints and pending repairs record most of them. But a coordinator responds before all replicas
+ * do, and may stop before it stores their hints. So after a start or a ring change, its peers lag
+ * until they have been compared. It may also lose the hints with its disk, so the same holds for
+ * the other regions when a member of this region returns.
  */
 public final class OrdinaryLag {
 
@@ -42,19 +43,20 @@ public final class OrdinaryLag {
 
     public void onMemberReachable(NodeId member) {
         if (!shard.placement().isInOtherRegion(member)) {
-            requireComparison();
+            antiEntropy.pairs().stream()
+                    .filter(pair -> shard.placement().isInOtherRegion(pair.peer()))
+                    .forEach(pair -> requireComparison(pair, 0));
         }
     }
 
     /** Called at a start and after a ring change. */
     public void requireComparison() {
-
         uncomparedSinceNanos.keySet().retainAll(antiEntropy.pairs());
         antiEntropy.pairs().forEach(pair -> requireComparison(pair, 0));
     }
 
     private void requireComparison(PartitionPeer pair, long delayNanos) {
-        if (shard.placement().isInOtherRegion(pair.peer()) && antiEntropy.pairs().contains(pair)) {
+        if (shard.tracksLagOf(pair.peer()) && antiEntropy.pairs().contains(pair)) {
             long nowNanos = shard.environment().nanos();
             uncomparedSinceNanos.putIfAbsent(pair, nowNanos);
             requiredAtNanos.merge(
@@ -68,8 +70,7 @@ public final class OrdinaryLag {
     /** No comparison has covered a write that only fallbacks held. The delay lets it be stored. */
     public void onHintReceived(NodeId from, WriteRequest.DeliverHint hint) {
         PartitionId partition = shard.rings().partitionOf(hint.key());
-        if (shard.rings().topology().hasSeveralRegions()
-                && !shard.placement().isReplica(partition, from, hint.record().replicaCount())) {
+        if (!shard.placement().isReplica(partition, from, hint.record().replicaCount())) {
             for (NodeId peer : shard.placement().readReplicas(partition).nodes()) {
                 requireComparison(new PartitionPeer(partition, peer), POLL_NANOS);
             }

@@ -198,6 +198,14 @@ public final class ShardContext {
         return settings.hints().enabled();
     }
 
+    /**
+     * Whether writes that the peer may lack without a hint are tracked and repaired at once. Only
+     * within a region does that stop when anti-entropy repair is turned off.
+     */
+    public boolean tracksLagOf(NodeId peer) {
+        return settings.repair().enabled() || placement().isInOtherRegion(peer);
+    }
+
     /** Whether the ring lease allows this node to serve strict requests now. */
     public boolean mayServeStrict() {
         return node.mayServeStrict(environment().nanos());

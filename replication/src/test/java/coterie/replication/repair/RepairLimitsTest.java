@@ -186,14 +186,12 @@ class RepairLimitsTest {
         assertThat(fixture.count(Event.HINT_NOT_STORED)).isEqualTo(1);
 
         fixture.advanceMillis(HintWriter.RECORD_REPAIR_TIMEOUT_NANOS / 1_000_000);
-        storeHintWithOneFailedSync(fixture, keys.getFirst());
-        assertThat(fixture.count(Event.HINT_NOT_STORED)).isEqualTo(2);
-        assertThat(fixture.n1().engine().pendingRepairs()).hasSize(1);
+        assertThat(fixture.n1().engine().pendingRepairs()).as("after a retry").hasSize(1);
 
         storeHintWithOneFailedSync(fixture, keys.getFirst());
         assertThat(fixture.count(Event.HINT_NOT_STORED))
                 .as("a stored pending repair does not cover later failures")
-                .isEqualTo(3);
+                .isEqualTo(2);
     }
 
     private static void storeHintsWithFailingDisk(ShardFixture fixture, List<Key> keys) {

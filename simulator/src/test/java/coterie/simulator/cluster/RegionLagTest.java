@@ -17,8 +17,6 @@ import coterie.replication.shard.RepairSettings;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.testkit.Seeds;
 import coterie.ring.NodeId;
-import coterie.storage.RegisterRow;
-import coterie.storage.ShardMap;
 import coterie.storage.testkit.SimulatedShard;
 import coterie.storage.version.Content;
 import java.util.ArrayList;
@@ -269,24 +267,9 @@ class RegionLagTest {
                 assertThat(strongKeys)
                         .as("%s: strong keys", name)
                         .allMatch(key ->
-                                region.stream().anyMatch(machine -> hasStrongValue(machine, key)));
+                                region.stream().anyMatch(machine -> hasStrongValue(machine, key(key))));
             }
             cluster.network().heal();
-        }
-
-        private boolean hasStrongValue(Machine machine, String key) {
-            int shard =
-                    new ShardMap(machine.shardCount()).shardOf(cluster.partitioner().of(key(key)));
-            Object row =
-                    await(listener ->
-                            machine.process()
-                                    .shards()
-                                    .get(shard)
-                                    .engine()
-                                    .readRegister(
-                                            key(key), (_, keyRow) -> listener.accept(keyRow)));
-            return row instanceof RegisterRow.Present present
-                    && new String(present.content(), ISO_8859_1).contains("value");
         }
     }
 }

@@ -1,5 +1,8 @@
 package coterie.simulator.cluster;
 
+import coterie.storage.RegisterRow;
+import coterie.storage.ShardMap;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -42,16 +45,27 @@ abstract class TwoRegions {
 
     final List<NodeId> foldProposers = new ArrayList<>();
     final SimulatedCluster cluster;
+    final ExpiryInterceptor interceptor;
     final List<Machine> home;
     final List<Machine> east;
 
     TwoRegions(HintSettings hints, RepairSettings repair) {
-        cluster = newCluster(new Scenario.RepairConfig(hints, 16 << 20, repair, 1L << 30));
+        this(2, hints, repair);
+    }
+
+    /** With one region, east is empty. */
+    TwoRegions(int regionCount, HintSettings hints, RepairSettings repair) {
+        cluster =
+                newCluster(
+                        regionCount, new Scenario.RepairConfig(hints, 16 << 20, repair, 1L << 30));
+        interceptor = new ExpiryInterceptor(cluster, ExpiryFault.NONE);
+        cluster.machines().forEach(Machine::start);
+        cluster.scheduler().time().advanceMillis(20_000);
         home = machinesOf(Member.HOME_REGION);
         east = machinesOf(EAST);
     }
 
-    private SimulatedCluster newCluster(Scenario.RepairConfig repair) {
+    private SimulatedCluster newCluster(int regionCount, Scenario.RepairConfig repair) {
         Scenario base = Scenario.forScript(1, 0, 0, PlantedFault.NONE);
         Scenario scenario =
                 new Scenario(
@@ -72,7 +86,7 @@ abstract class TwoRegions {
                         base.fault());
         SimulatedCluster created =
                 new SimulatedCluster(
-                        scenario.withRegions(2),
+                        scenario.withRegions(regionCount),
                         new TracedScheduler(new TraceHash((_, _, _) -> {})),
                         new SplittableRandom(1),
                         new NodeObserver() {
@@ -83,11 +97,8 @@ abstract class TwoRegions {
                                 }
                             }
                         });
-        var _ = new ExpiryInterceptor(created, ExpiryFault.NONE);
         created.setMaxQueuedUpdates(StorageSettings.defaults(1).queue().updates());
         created.setExitDelayNanos(RemovalGuard.EXIT_DELAY_NANOS);
-        created.machines().forEach(Machine::start);
-        created.scheduler().time().advanceMillis(20_000);
         return created;
     }
 
@@ -192,6 +203,21 @@ abstract class TwoRegions {
         Object outcome = get(machine, name, null, Quorum.Kind.LOCAL);
         assertThat(outcome).isInstanceOf(ReadOutcome.Read.class);
         return ((ReadOutcome.Read) outcome).siblings();
+    }
+
+    boolean hasStrongValue(Machine machine, Key key) {
+        int shard =
+                new ShardMap(machine.shardCount()).shardOf(cluster.partitioner().of(key));
+        Object row =
+                await(listener ->
+                        machine.process()
+                                .shards()
+                                .get(shard)
+                                .engine()
+                                .readRegister(
+                                        key, (_, keyRow) -> listener.accept(keyRow)));
+        return row instanceof RegisterRow.Present present
+                && new String(present.content(), ISO_8859_1).contains("value");
     }
 
     void increment(Machine machine, String requestId) {

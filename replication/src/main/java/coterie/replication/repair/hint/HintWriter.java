@@ -1,5 +1,8 @@
 package coterie.replication.repair.hint;
 
+import java.util.function.Consumer;
+import coterie.replication.shard.Environment;
+import coterie.replication.api.Lag;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
@@ -20,9 +23,7 @@ import java.util.TreeSet;
  */
 public final class HintWriter {
 
-    /**
-     * If a pending repair is not durable after this time, the next failed hint records it again.
-     */
+    /** A pending repair that is not durable after this time is recorded again. */
     public static final long RECORD_REPAIR_TIMEOUT_NANOS = 5_000_000_000L;
 
     private final ShardContext shard;
@@ -46,8 +47,7 @@ public final class HintWriter {
                                     recordPendingRepair(primary, key);
                                 }
                             });
-        } else if (shard.placement().isInOtherRegion(primary)) {
-            // No quorum covers the other region, so nothing else would show that it lags.
+        } else if (shard.tracksLagOf(primary)) {
             recordPendingRepair(primary, key);
         }
     }
@@ -61,14 +61,26 @@ public final class HintWriter {
         // this hint too.
         if (repairsBeingRecorded.add(pendingRepair)) {
             shard.recordEvent(Event.HINT_NOT_STORED);
-            shard.engine()
-                    .updatePendingRepairs(
-                            new PendingRepairChange.MarkPending(pendingRepair),
-                            () -> repairsBeingRecorded.remove(pendingRepair));
-            shard.environment()
-                    .schedule(
-                            RECORD_REPAIR_TIMEOUT_NANOS,
-                            () -> repairsBeingRecorded.remove(pendingRepair));
+            markUntilDurable(pendingRepair);
         }
+    }
+
+    private void markUntilDurable(PendingRepair repair) {
+        Environment.Timer retry =
+                shard.environment()
+                        .schedule(RECORD_REPAIR_TIMEOUT_NANOS, () -> markUntilDurable(repair));
+        shard.engine()
+                .updatePendingRepairs(
+                        new PendingRepairChange.MarkPending(repair),
+                        () -> {
+                            retry.cancel();
+                            repairsBeingRecorded.remove(repair);
+                        });
+    }
+
+    /** Reports the missed writes that the disk does not record yet. */
+    public void reportLag(Consumer<Lag> lags) {
+        repairsBeingRecorded.forEach(
+                repair -> lags.accept(Lag.ofNanos(repair.peer(), Lag.Kind.ORDINARY, 0)));
     }
 }
