@@ -5,11 +5,13 @@ set -eu
 name=${STATEFULSET:-coterie}
 pod_fields='{.metadata.name} {.metadata.labels.controller-revision-hash} {.status.conditions[?(@.type=="Ready")].status}'
 set_fields='{.metadata.generation}:{.status.observedGeneration}:{.status.updateRevision}'
-# Runs in a pod, whose image may be too old to have pod.sh.
-get_safety='ca=$(cat "${TMPDIR:-/tmp}/coterie-ca" 2>/dev/null)
-sed -n "1s/^/Authorization: Bearer /p" "$COTERIE_ROOT_TOKEN_FILE" |
-    curl -fsS --noproxy "*" --max-time 30 ${ca:+--cacert "$ca"} -H @- \
-        "http${ca:+s}://$POD_NAME.$PEER_DOMAIN:${COTERIE_HTTP##*:}/v1/cluster/safety"'
+# Runs in a pod, whose image may be too old to have pod.sh, or --wait-safe: that is a usage error, with status 2.
+await_safe='ca=$(cat "${TMPDIR:-/tmp}/coterie-ca" 2>/dev/null)
+url=http${ca:+s}://$POD_NAME.$PEER_DOMAIN:${COTERIE_HTTP##*:}
+output=$(coterie status --wait-safe 30s --json --token-file "$COTERIE_ROOT_TOKEN_FILE" --url "$url" ${ca:+--ca "$ca"} 2>&1)
+[ $? != 2 ] || output=$(sed -n "1s/^/Authorization: Bearer /p" "$COTERIE_ROOT_TOKEN_FILE" |
+    curl -fsS --noproxy "*" --max-time 30 ${ca:+--cacert "$ca"} -H @- "$url/v1/cluster/safety")
+printf "%s\n" "$output" | grep -o "\"verdict\":.*" || printf "%s\n" "$output" >&2'
 
 # With their checksum in the pod template, changed ConfigMaps make the pods outdated.
 maps=$(kubectl "$@" get statefulset "$name" -o 'jsonpath={.spec.template.spec.volumes[*].configMap.name}')
@@ -40,8 +42,8 @@ END
         [ "$(echo "$pods" | grep -c .)" = "$replicas" ]; then
         [ -n "$pods" ] || break
         # A ready node may still lack writes that only the next pod has.
-        safety=$(kubectl "$@" exec "${pods%% *}" -c coterie -- sh -c "$get_safety") || safety=
-        verdict=$(printf '%s\n' "$safety" | sed -n 's/^{"verdict":"\([^"]*\)".*/\1/p')
+        safety=$(kubectl "$@" exec "${pods%% *}" -c coterie -- sh -c "$await_safe") || safety=
+        verdict=$(printf '%s\n' "$safety" | sed -n 's/^"verdict":"\([^"]*\)".*/\1/p')
         reason=$(printf '%s\n' "$safety" | sed -n 's/^[^}]*"text":"\([^"]*\)".*/ \1/p')
         wait_reason="the cluster's health is ${verdict:-unknown}.$reason"
         if [ "$verdict" = safe ]; then

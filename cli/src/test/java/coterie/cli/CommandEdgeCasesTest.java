@@ -292,6 +292,32 @@ class CommandEdgeCasesTest {
     }
 
     @Test
+    void statusWaitsUntilTheClusterIsSafeOrFails() throws IOException {
+        AtomicInteger unsafeResponses = new AtomicInteger(Integer.MAX_VALUE);
+        String url =
+                proxy(
+                        () -> 0,
+                        body ->
+                                body.startsWith("{\"verdict\"")
+                                        ? "{\"verdict\":\"%s\",\"reasons\":[]}"
+                                                .formatted(
+                                                        unsafeResponses.getAndDecrement() > 0
+                                                                ? "degraded"
+                                                                : "safe")
+                                        : body);
+
+        CliResult late = CliResult.run("status", "--wait-safe=1s", "--url=" + url);
+        assertThat(late.status()).isOne();
+        assertThat(late.out()).startsWith("health: degraded");
+        assertThat(CliResult.run("status", "--json", "--url=" + url).assertSuccess())
+                .contains("\"verdict\":\"degraded\"");
+
+        unsafeResponses.set(1);
+        assertThat(CliResult.run("status", "--wait-safe=3m", "--url=" + url).assertSuccess())
+                .startsWith("health: safe");
+    }
+
+    @Test
     void statusDoesNotWaitForAMemberThatSentNoSafetyReport() throws IOException {
         try (ServerSocket frozen = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             String n2 = cluster.url(1).replace("http://", "");

@@ -69,6 +69,11 @@ class KubernetesTest {
                 cat >coterie <<'END'
                 #!/bin/sh
                 [ "$1" != config ] || exec cat printed
+                if [ "$1" = status ]; then
+                    [ ! -f old-image ] || exit 2
+                    echo "$@" >>requests
+                    exec sed 's/^{/{"members":[{}],/' "$VERDICT.json"
+                fi
                 echo "$@"
                 END
                 cat >curl <<'END'
@@ -353,8 +358,13 @@ class KubernetesTest {
                         "all 3 pods are up to date");
     }
 
-    @Test
-    void anUpdateWaitsUntilTheClusterIsSafe() throws Exception {
+    @ParameterizedTest
+    @CsvSource({
+        "new-image, --url https://c-0.coterie-peers.ns.svc:8101 --ca /tls/ca.crt",
+        "old-image, --cacert /tls/ca.crt -H @- https://c-0.coterie-peers.ns.svc:8101/"
+    })
+    void anUpdateWaitsUntilTheClusterIsSafe(String image, String request) throws Exception {
+        Files.createFile(directory.resolve(image));
         Files.writeString(directory.resolve("coterie-ca"), "/tls/ca.crt\n");
         String rounds =
                 """
@@ -373,7 +383,7 @@ class KubernetesTest {
                         "all 3 pods are up to date");
         assertThat(directory.resolve("requests"))
                 .content()
-                .contains("--cacert /tls/ca.crt -H @- https://c-0.coterie-peers.ns.svc:8101/");
+                .contains(request);
     }
 
     private JsonNode annotationsAfterUpdate(String configuration) throws Exception {

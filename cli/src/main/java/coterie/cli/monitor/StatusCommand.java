@@ -1,7 +1,13 @@
 package coterie.cli.monitor;
 
+import coterie.cli.api.AdminDocuments;
+import coterie.cli.command.DurationConverter;
+import org.jspecify.annotations.Nullable;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.nio.charset.StandardCharsets;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import picocli.CommandLine.Option;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.options.DocumentCommand;
@@ -42,8 +48,81 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
 
     private static final Duration FORECAST_INTERVAL = Duration.ofSeconds(1);
 
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
+    @Option(
+            names = "--wait-safe",
+            paramLabel = "TIME",
+            converter = DurationConverter.class,
+            description = "wait up to this time for the health 'safe', and otherwise exit with 1")
+    private @Nullable Duration waitSafe;
+
+    /** A JSON tree, because an enum would reject a verdict that a newer version has added. */
+    private @Nullable JsonNode assessment;
+
     public StatusCommand() {
         super("/v1/cluster", ClusterDocument.class);
+    }
+
+    @Override
+    public Integer call() {
+        if (waitSafe == null) {
+            return super.call();
+        }
+        boolean isSafe = awaitSafe(waitSafe);
+        Integer status = super.call();
+        if (!isSafe) {
+            throw new ProblemException("the cluster has not become safe in time");
+        }
+        return status;
+    }
+
+    /** Also waits for a node that does not respond yet, because it may just have been restarted. */
+    private boolean awaitSafe(Duration timeout) {
+        long startNanos = System.nanoTime();
+        while (true) {
+            try {
+                assessment = client().getJson("/v1/cluster/safety");
+            } catch (UnreachableException | ProblemException e) {
+                if (e instanceof ProblemException problem
+                        && (problem.isAccessDenied() || problem.isMissingRoute())) {
+                    throw e;
+                }
+                assessment = unknownSafety(e);
+            }
+            boolean isSafe = assessment.path("verdict").asText().equals("safe");
+            if (isSafe || !timeout.minusNanos(System.nanoTime() - startNanos).isPositive()) {
+                return isSafe;
+            }
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        }
+    }
+
+    /** After a wait, this is the assessment that ended it, so that the exit status agrees. */
+    private JsonNode safety() {
+        try {
+            return assessment != null ? assessment : client().getJson("/v1/cluster/safety");
+        } catch (UnreachableException | ProblemException e) {
+            return unknownSafety(e);
+        }
+    }
+
+    private static JsonNode unknownSafety(RuntimeException cause) {
+        ObjectNode safety = JsonNodeFactory.instance.objectNode().put("verdict", "unknown");
+        safety.putArray("reasons")
+                .addObject()
+                .put("verdict", "unknown")
+                .put("text", cause.getMessage());
+        return safety;
+    }
+
+    @Override
+    public byte[] toJson(byte[] document) {
+        ObjectNode status = AdminDocuments.read(document, ObjectNode.class);
+        JsonNode safety = safety();
+        status.set("verdict", safety.get("verdict"));
+        status.set("reasons", safety.get("reasons"));
+        return status.toString().getBytes(StandardCharsets.UTF_8);
     }
 
     @Override
@@ -79,7 +158,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
         backlog(cluster, reports).lines().forEach(console::line);
         forecast(cluster, poll, reports).forEach(console::line);
         console.line(LastBackupLine.of(reports.values()));
-        if (!safety.isMissingNode()) {
+        if (safety.has("nodes")) {
             printPendingUpgrade(console);
         }
         console.line("");
@@ -144,16 +223,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
 
     /** Prints the overall health with each cause and its remedy, and returns its document. */
     private JsonNode printHealth(StandardOutput console) {
-        // Parsed as a JSON tree, because the Safety record's enum would reject a verdict that a
-        // newer version has added.
-        JsonNode safety;
-        try {
-            safety = client().getJson("/v1/cluster/safety");
-        } catch (UnreachableException | ProblemException e) {
-            console.line("health: unknown");
-            console.line("  " + e.getMessage());
-            return MissingNode.getInstance();
-        }
+        JsonNode safety = safety();
         console.line("health: " + safety.path("verdict").asText());
         safety.path("reasons").forEach(reason -> console.line("  " + reason.path("text").asText()));
         return safety;

@@ -25,17 +25,22 @@ public abstract class DocumentCommand<T> implements Subcommand {
     }
 
     @Override
-    public final Integer call() {
+    public Integer call() {
         byte[] document = client.client().get(path + query()).requireSuccess().body();
         try (StandardOutput console = new StandardOutput()) {
             if (json) {
-                console.write(document);
+                console.write(toJson(document));
                 console.line("");
             } else {
                 print(AdminDocuments.read(document, type), console);
             }
         }
         return 0;
+    }
+
+    /** Returns what {@code --json} prints. */
+    public byte[] toJson(byte[] document) {
+        return document;
     }
 
     /** Returns the query string, including its question mark, or an empty string. */
