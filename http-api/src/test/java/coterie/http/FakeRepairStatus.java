@@ -2,6 +2,7 @@ package coterie.http;
 
 import java.util.Map;
 import java.util.Set;
+import coterie.replication.api.Losses;
 import coterie.http.admin.RepairStatus;
 import coterie.replication.api.LagReport;
 import coterie.replication.repair.AntiEntropyStatus;
@@ -87,7 +88,14 @@ public final class FakeRepairStatus implements RepairStatus {
 
     @Override
     public void startScrub(Runnable onStarted) {
-        scrub = new ScrubStatus(true, 0, 0, 0, 0, 0, true);
+        scrub = new ScrubStatus(true, 0, 0, 0, 0, 0, true, Losses.NONE);
         Thread.ofVirtual().start(onStarted);
+    }
+
+    @Override
+    public void acceptLosses(long timeoutNanos, Consumer<Boolean> listener) {
+        boolean hadLoss = scrub.lost().count() > 0;
+        scrub = ScrubStatus.NONE;
+        listener.accept(hadLoss);
     }
 }

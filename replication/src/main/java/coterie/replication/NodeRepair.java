@@ -3,6 +3,7 @@ package coterie.replication;
 import java.util.Map;
 import java.util.Set;
 import coterie.replication.safety.MemberSafety;
+import coterie.replication.repair.LossAcceptance;
 import coterie.replication.api.LagReport;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.repair.AntiEntropyStatus;
@@ -135,5 +136,10 @@ public final class NodeRepair {
                         .flatMap(shard -> shard.context().engine().hintBacklogs().stream())
                         .toList();
         return hintAges.oldestAgeMillis(environment.nanos(), environment.wallMillis(), hints);
+    }
+
+    /** See {@link LossAcceptance}. The listener is called on a shard's mailbox. */
+    public void acceptLosses(long timeoutNanos, Consumer<Boolean> listener) {
+        shards.first().post(() -> new LossAcceptance(shards.first().context(), timeoutNanos, listener).start());
     }
 }

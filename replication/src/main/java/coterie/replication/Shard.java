@@ -61,6 +61,8 @@ public final class Shard {
     private final TombstoneCollector tombstoneCollector;
     private final RepairResponder repairResponder;
     private final Scrub scrub;
+    private final LostWritesTracker lostWritesTracker;
+    private final int shardCount;
     private final ExpiryLoop expiry;
     private final Transfers transfers;
     private final MemberReportService reporting;
@@ -81,7 +83,8 @@ public final class Shard {
         this.context = context;
         dependencies.engine().setRegionCount(context.rings().readRing().regions().size());
         DroppedHintRepair droppedHintRepair = new DroppedHintRepair(context);
-        LostWritesTracker lostWritesTracker = new LostWritesTracker(context, droppedHintRepair);
+        this.shardCount = shardCount;
+        this.lostWritesTracker = new LostWritesTracker(context, droppedHintRepair);
         PrunedContextEntries prunedEntries = new PrunedContextEntries();
         this.replica = new Replica(context, lostWritesTracker);
         this.coordinator = new Coordinator(context, replica, prunedEntries);
@@ -97,7 +100,7 @@ public final class Shard {
         this.tombstoneCollector =
                 new TombstoneCollector(context, antiEntropy, prunedEntries, partitions);
         this.repairResponder = new RepairResponder(repair, antiEntropy, tombstoneCollector);
-        this.scrub = new Scrub(context, lostWritesTracker, strongShard::repairCorruptRegister);
+        this.scrub = new Scrub(context, lostWritesTracker, strongShard::repairCorruptRegister, strongShard.lostRegisters());
         this.expiry = ExpiryLoop.forOrdinaryKeys(context);
         this.transfers = new Transfers(repair, partitions);
         this.reporting = new MemberReportService(context, dependencies.mailbox());
@@ -170,6 +173,7 @@ public final class Shard {
             case ReadRange range -> replica.serveRangeRead(from, range);
             case PeerRequest.Probe probe ->
                     context.reply(from, new PeerReply.Ack(probe.id(), context.epoch()));
+            case PeerRequest.AcceptLoss accept -> context.reply(from, new PeerReply.LossAccepted(accept.id(), context.epoch(), shardCount, lostWritesTracker.acceptLosses()));
             case ReportRequest report -> reporting.serve(from, report);
             case FeedPeerRequest<?> feed -> feeds.serve(from, feed);
             case RegisterRequest<?> register -> strongShard.serve(from, register);

@@ -1,5 +1,9 @@
 package coterie.server;
 
+import coterie.storage.LossMarker;
+import coterie.storage.PendingRepair;
+import coterie.storage.codec.PendingRepairCodec;
+import coterie.storage.RecordLookup;
 import coterie.dynamodb.store.Catalog;
 import coterie.dynamodb.store.StoredItem;
 import coterie.dynamodb.table.StorageKeys;
@@ -61,6 +65,7 @@ public final class BackupReader implements AutoCloseable {
     private final BackupQuorums quorums;
     private final BackupTransactions transactions;
     private final Map<String, Table> tablesByBucket = new HashMap<>();
+    private final SortedSet<Integer> lostRanges = new TreeSet<>();
 
     /** What is wrong with the copies of a key. */
     public enum Defect {
@@ -141,13 +146,15 @@ public final class BackupReader implements AutoCloseable {
     /** Collects what other keys depend on: hints, partition states, transactions and tables. */
     private void scan(LongConsumer progress) throws IOException {
         List<Choice> descriptions = new ArrayList<>();
-        try (BackupRows rows = new BackupRows(EnumSet.of(ShardTable.HINTS, ShardTable.REGISTERS))) {
+        try (BackupRows rows = new BackupRows(EnumSet.of(ShardTable.HINTS, ShardTable.PENDING_REPAIRS, ShardTable.REGISTERS))) {
             for (BackupFile backup : backups) {
                 rows.add(backup, progress);
             }
             for (List<RowCopy> copies = rows.next(); !copies.isEmpty(); copies = rows.next()) {
                 if (copies.getFirst().cursor().table() == ShardTable.HINTS) {
                     hints.add(copies);
+                } else if (copies.getFirst().cursor().table() == ShardTable.PENDING_REPAIRS) {
+                    addIfLostRange(PendingRepairCodec.decode(copies.getFirst().key()));
                 } else if (isPartitionRow(copies)) {
                     quorums.addPartition(copies);
                 } else {
@@ -170,6 +177,18 @@ public final class BackupReader implements AutoCloseable {
                 tablesByBucket.put(StorageKeys.bucket(table.id()), table);
             }
         }
+    }
+
+    private void addIfLostRange(PendingRepair row) {
+        LossMarker marker = LossMarker.ofPeer(row.peer());
+        if (marker == LossMarker.SINGLE_COPIES || marker == LossMarker.ALL_COPIES) {
+            lostRanges.add(row.partition().value());
+        }
+    }
+
+    /** The partitions that have lost ordinary keys to corruption, whose names are unknown. */
+    public List<String> lostRanges() {
+        return lostRanges.stream().map(String::valueOf).toList();
     }
 
     private static boolean isPartitionRow(List<RowCopy> copies) {
@@ -276,7 +295,11 @@ public final class BackupReader implements AutoCloseable {
                         copy.isHint()
                                 ? HintCodec.decode(copy.readValue()).record()
                                 : RecordCodec.decode(copy.readValue());
-                merged = merged == null ? next.siblings() : merged.merge(next.siblings());
+                if (new RecordLookup.Found(next).isLost()) {
+                    hasCorruptCopy = true;
+                } else {
+                    merged = merged == null ? next.siblings() : merged.merge(next.siblings());
+                }
             } catch (MalformedException | DivergedException _) {
                 hasCorruptCopy = true;
             }

@@ -69,6 +69,7 @@ final class RepairView implements RepairStatus {
     public SortedSet<PendingRepair> pendingRepairs() {
         SortedSet<PendingRepair> pending = new TreeSet<>();
         engines.forEach(engine -> pending.addAll(engine.pendingRepairs().keySet()));
+        pending.removeIf(repair -> !repair.isRepairable());
         return pending;
     }
 
@@ -155,5 +156,10 @@ final class RepairView implements RepairStatus {
     @Override
     public void startScrub(Runnable onStarted) {
         node.repair().startScrub(onStarted);
+    }
+
+    @Override
+    public void acceptLosses(long timeoutNanos, Consumer<Boolean> listener) {
+        node.repair().acceptLosses(timeoutNanos, listener);
     }
 }

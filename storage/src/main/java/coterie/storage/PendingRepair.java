@@ -20,7 +20,9 @@ public record PendingRepair(PartitionId partition, NodeId peer, Reason reason)
         /** The peer may lack a write whose hint this shard dropped or lost. */
         MISSED_HINT,
         /** This shard may have lost data that the peer stores. */
-        POSSIBLE_DATA_LOSS
+        POSSIBLE_DATA_LOSS,
+        /** No repair, but a {@link LossMarker}. */
+        LOSS_MARKER
     }
 
     private static final Comparator<PendingRepair> ORDER =
@@ -40,5 +42,10 @@ public record PendingRepair(PartitionId partition, NodeId peer, Reason reason)
     @Override
     public int compareTo(PendingRepair other) {
         return ORDER.compare(this, other);
+    }
+
+    /** Whether repair ends it. The marker of a certain loss waits for an operator instead. */
+    public boolean isRepairable() {
+        return reason != Reason.LOSS_MARKER || LossMarker.ofPeer(peer) == LossMarker.LOCAL_COPIES;
     }
 }

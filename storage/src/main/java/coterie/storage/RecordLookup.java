@@ -14,6 +14,11 @@ public sealed interface RecordLookup {
      */
     boolean verified();
 
+    /** Whether the key had a record here, of which corruption has left nothing. */
+    default boolean isLost() {
+        return !verified() && siblings().context().isEmpty();
+    }
+
     /** A record that passed its checksum. */
     record Found(StoredRecord record) implements RecordLookup {
         @Override

@@ -1,5 +1,9 @@
 package coterie.cli.admin;
 
+import java.util.HashSet;
+import coterie.replication.api.Losses;
+import coterie.replication.repair.ScrubStatus;
+import java.util.Set;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
@@ -32,6 +36,9 @@ public final class RingChangeWatcher {
     /** The progress between two printed lines, if the output is not a terminal. */
     private static final int PERCENT_STEP = 10;
 
+    /** Asking every member for its losses costs more than a poll. */
+    private static final int POLLS_PER_LOSS_CHECK = 20;
+
     private final ChangeDocument change;
     private final boolean isCancelling;
     private final ApiClient initialNode;
@@ -41,6 +48,8 @@ public final class RingChangeWatcher {
     private final boolean isTerminal;
     private String lastShown = "";
     private boolean wasCancelled;
+    private int polls;
+    private final Set<String> shownLosses = new HashSet<>();
     private String clusterId = "";
 
     /**
@@ -63,6 +72,9 @@ public final class RingChangeWatcher {
                 progress = watchedChangeProgress(cluster)) {
             wasCancelled |= progress.cancelled();
             show(progress);
+            if (++polls % POLLS_PER_LOSS_CHECK == 0) {
+                cluster.members().forEach(this::showLosses);
+            }
             pause();
             cluster = pollStatus();
         }
@@ -167,6 +179,22 @@ public final class RingChangeWatcher {
         if (!progressKey.equals(lastShown)) {
             lastShown = progressKey;
             out.println(ProgressText.of(progress));
+        }
+    }
+
+    private void showLosses(ClusterDocument.Member member) {
+        if (!member.reachable() || member.http() == null || shownLosses.contains(member.id())) {
+            return;
+        }
+        try {
+            Losses lost = initialNode.forAddress(member.http()).get("/v1/node/scrub").as(ScrubStatus.class).lost();
+            if (lost.count() > 0) {
+                shownLosses.add(member.id());
+                out.println((isTerminal ? "\n" : "") + member.id() + " has lost " + lost.describe()
+                        + "; the change waits if it moves them: see 'coterie accept-loss --help'");
+            }
+        } catch (UnreachableException | ProblemException _) {
+            // The member is down or older, and 'status' has the same information.
         }
     }
 

@@ -1,5 +1,6 @@
 package coterie.cli.admin;
 
+import coterie.replication.api.Losses;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
@@ -65,6 +66,10 @@ public final class ScrubCommand implements Subcommand {
             System.err.println(id + ": scrubbing");
             ScrubStatus result = runPass(node);
             NodeDocument after = await(id, node, ScrubCommand::pendingRepair);
+            Losses lost = scrubStatus(after).lost();
+            if (lost.count() > 0) {
+                throw new ProblemException("failed: " + id + " " + describe(lost));
+            }
             List<String> setAside = new ArrayList<>(corruption(after).setAside());
             setAside.removeAll(corruption(before).setAside());
             try (StandardOutput console = new StandardOutput()) {
@@ -74,11 +79,12 @@ public final class ScrubCommand implements Subcommand {
                                     .formatted(id, String.join(", ", setAside)));
                 } else if (result != null && result.passes() > scrubStatus(before).passes()) {
                     if (!result.hasAllChecksums()) {
-                        throw new ProblemException(
-                                "failed: "
+                        System.err.println(
+                                "coterie: warning: "
                                         + id
-                                        + " is only partly checked: rows from before an upgrade"
-                                        + " or a restore have no checksums yet; scrub again later");
+                                        + " has rows from before an upgrade or a restore. They get"
+                                        + " full checksums once the upgrade is final, and were"
+                                        + " compared with their indexes instead");
                     }
                     console.line(
                             "%s is whole: %s rows checked, %s repaired"
@@ -128,10 +134,15 @@ public final class ScrubCommand implements Subcommand {
                 previous = problem;
                 changedNanos = System.nanoTime();
             } else if (System.nanoTime() - changedNanos >= repairTimeout.toNanos()) {
-                throw new ProblemException("failed: " + id + " " + problem);
+                Losses lost = report == null ? Losses.NONE : scrubStatus(report).lost();
+                throw new ProblemException("failed: " + id + " " + problem + (lost.count() == 0 ? "" : "; it " + describe(lost)));
             }
             Thread.sleep(POLL_INTERVAL);
         }
+    }
+
+    private static String describe(Losses lost) {
+        return "has lost " + lost.describe() + " to corruption; see 'coterie accept-loss --help'";
     }
 
     private static @Nullable NodeDocument fetch(ApiClient node) {

@@ -29,6 +29,7 @@ final class BackupGaps {
 
     /** Adds the gaps that are known before any key is read. */
     void addPartitions(BackupReader reader) {
+        add("partitions have lost unknown keys to corruption", reader.lostRanges(), MAX_NAMES);
         add(
                 "buckets have partitions that only the missing members "
                         + reader.membersWithoutBackup()

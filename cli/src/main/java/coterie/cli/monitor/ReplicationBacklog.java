@@ -1,5 +1,6 @@
 package coterie.cli.monitor;
 
+import coterie.replication.repair.ScrubStatus;
 import coterie.cli.output.TextTable;
 import coterie.http.document.HintsDocument;
 import coterie.http.document.NodeDocument;
@@ -25,6 +26,7 @@ final class ReplicationBacklog {
 
     private final List<HintRow> hints = new ArrayList<>();
     private final List<RepairRow> repairs = new ArrayList<>();
+    private final List<String> losses = new ArrayList<>();
     private final Map<String, @Nullable Strong> strongByNode = new LinkedHashMap<>();
 
     private record HintRow(String holder, HintsDocument.Target hints) {}
@@ -35,6 +37,10 @@ final class ReplicationBacklog {
     /** Adds a member's response to {@code /v1/node}. */
     void add(String id, NodeDocument node) {
         strongByNode.put(id, node.strong());
+        ScrubStatus scrub = node.scrub();
+        if (scrub != null && scrub.lost().count() > 0) {
+            losses.add(id + " has lost " + scrub.lost().describe());
+        }
         node.hints().forEach(target -> hints.add(new HintRow(id, target)));
         AntiEntropy antiEntropy = node.antiEntropy();
         long keys = antiEntropy.lastRound().keysRepaired();
@@ -78,6 +84,10 @@ final class ReplicationBacklog {
                 .anyMatch(statistics -> statistics != null && statistics.inUse())) {
             lines.add("");
             addStrongKeys(lines);
+        }
+        if (!losses.isEmpty()) {
+            lines.add("");
+            lines.addAll(losses);
         }
         return lines;
     }

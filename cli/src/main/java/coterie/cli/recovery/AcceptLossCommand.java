@@ -11,8 +11,11 @@ import picocli.CommandLine.Option;
 @Command(
         name = "accept-loss",
         description = {
-            "Resumes strong keys after most replicas are PERMANENTLY lost.",
-            "These keys continue from the newest remaining copy. Their last writes may be lost,"
+            "Gives up data that is PERMANENTLY lost, and resumes its keys.",
+            "The ordinary keys and ranges that 'status' names as lost then read as absent. Writing"
+                    + " or deleting such a key ends its loss without this command.",
+            "In a cluster with strong keys, those that have lost most replicas continue from the"
+                    + " newest remaining copy. Their last writes may be lost,"
                     + " recent transactions may be partially applied, and locks may be granted again."
                     + " DynamoDB indexes are rebuilt, and change feeds start again. Every"
                     + " member must be running, with an empty data directory if necessary, or be in the"
@@ -40,15 +43,20 @@ public final class AcceptLossCommand implements Subcommand {
             description = "the epoch that 'status' printed when it reported the loss")
     private long epoch;
 
+    private record Accepted(long epoch) {}
+
     @Override
     public Integer call() {
-        client.client()
+        Accepted accepted = client.client()
                 .request("POST", "/v1/cluster/accept-loss?epoch=" + epoch, Map.of(), new byte[0])
-                .requireSuccess();
+                .as(Accepted.class);
         try (StandardOutput console = new StandardOutput()) {
             console.line("accepted; 'status' shows the partitions that remain to be fetched");
         }
-        System.err.print(CONSEQUENCES);
+        // Only a cluster with strong keys begins a new epoch.
+        if (accepted.epoch() != epoch) {
+            System.err.print(CONSEQUENCES);
+        }
         return 0;
     }
 }

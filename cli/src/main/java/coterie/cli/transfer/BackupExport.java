@@ -53,6 +53,7 @@ final class BackupExport implements BackupReader.ItemVisitor {
         omissions.clear();
         backups.membersWithoutBackup()
                 .forEach(id -> omissions.add(Omissions.Kind.MISSING_MEMBER, id));
+        backups.lostRanges().forEach(range -> omissions.add(Omissions.Kind.LOST_RANGE, range));
         backups.incompleteBuckets()
                 .forEach(bucket -> omissions.add(Omissions.Kind.INCOMPLETE_BUCKET, bucket));
         backups.unconfirmedPartitions()

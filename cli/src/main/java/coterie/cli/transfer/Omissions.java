@@ -39,6 +39,7 @@ final class Omissions {
         STRONG_BUCKET(true, "buckets whose strong keys are left out because they have no majority"),
         CORRUPT_COPY(false, "keys that were exported without a corrupt copy"),
         CORRUPT_KEY(true, "keys that are left out because all their copies are corrupt"),
+        LOST_RANGE(true, "partitions that have lost unknown keys to corruption"),
         INCOMPLETE_BUCKET(true, "buckets that lack keys because all their replicas are missing"),
         UNCONFIRMED_PARTITION(
                 true, "partitions that may lack strong keys because too few replicas are usable"),

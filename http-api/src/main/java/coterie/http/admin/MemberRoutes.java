@@ -47,8 +47,10 @@ public final class MemberRoutes {
     private final ClusterView cluster;
     private final MetadataProposer proposer;
     private final NodeStatus status;
+    private final RepairStatus repair;
 
-    public MemberRoutes(ClusterView cluster, MetadataProposer proposer, NodeStatus status) {
+    public MemberRoutes(ClusterView cluster, MetadataProposer proposer, NodeStatus status, RepairStatus repair) {
+        this.repair = repair;
         this.cluster = cluster;
         this.proposer = proposer;
         this.status = status;
@@ -222,18 +224,31 @@ public final class MemberRoutes {
                             + epoch
                             + "', but must be the current epoch from /v1/cluster");
         }
-        Command accept = new Command.AcceptLoss(new Epoch(Long.parseLong(epoch)));
+        Command.AcceptLoss accept = new Command.AcceptLoss(new Epoch(Long.parseLong(epoch)));
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
-        Consumer<ClusterMetadata> onAccepted =
-                after ->
-                        exchange.sendJson(202, Map.of("epoch", after.membership().epoch().value()));
+        Consumer<ClusterMetadata> acceptOrdinary =
+                state -> repair.acceptLosses(timeoutNanos, hadLoss -> exchange.runOnEventLoop(() -> respondToAcceptance(exchange, state, hadLoss)));
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
                 body -> {
                     rejectBody(body, "accept-loss");
-                    proposer.propose(exchange, accept, timeoutNanos, "every key", onAccepted);
+                    ClusterMetadata state = cluster.metadata();
+                    // Only strong keys need the metadata log, which also rejects a wrong epoch.
+                    if (state.strong().isInUse() || !accept.at().equals(state.membership().epoch())) {
+                        proposer.propose(exchange, accept, timeoutNanos, "every key", acceptOrdinary);
+                    } else {
+                        exchange.telemetry().auditProposal(accept, () -> acceptOrdinary.accept(state));
+                    }
                 });
+    }
+
+    private static void respondToAcceptance(HttpExchange exchange, ClusterMetadata state, boolean hadLoss) {
+        if (hadLoss || state.strong().isInUse()) {
+            exchange.sendJson(202, Map.of("epoch", state.membership().epoch().value()));
+        } else {
+            exchange.sendProblem(Problem.of(ProblemCode.CONFLICT, "this cluster has never had strong keys, and no member reports lost data"));
+        }
     }
 
     /** Lets this node stop waiting for members to confirm its copied data directory. */

@@ -167,10 +167,10 @@ public final class NodeRoutes {
     /** Returns the node's statistics. */
     public void node(HttpExchange exchange) {
         status.storage(shards ->
-                repairRoutes.refresh(exchange, () -> exchange.sendJson(200, node(shards))));
+                repairRoutes.refresh(exchange, () -> exchange.sendJson(200, node(exchange, shards))));
     }
 
-    private NodeDocument node(List<StorageStatistics> shards) {
+    private NodeDocument node(HttpExchange exchange, List<StorageStatistics> shards) {
         long backupSeconds = backups.lastCompletionSeconds();
         return new NodeDocument(
                 cluster.self().value(),
@@ -185,7 +185,7 @@ public final class NodeRoutes {
                 repairRoutes.antiEntropyDocument(),
                 strongGauges.document(registry),
                 status.corruption(),
-                repairRoutes.scrubStatus(),
+                repairRoutes.scrubStatus(exchange),
                 backupSeconds == 0 ? null : Instant.ofEpochSecond(backupSeconds).toString());
     }
 

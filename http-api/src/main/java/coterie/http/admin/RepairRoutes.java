@@ -1,5 +1,7 @@
 package coterie.http.admin;
 
+import coterie.replication.membership.metadata.Credential;
+import coterie.replication.membership.metadata.Grant;
 import java.util.ArrayList;
 import coterie.replication.safety.MemberSafety;
 import coterie.console.RegionStatus;
@@ -98,17 +100,19 @@ public final class RepairRoutes {
                 exchange.runOnEventLoop(() -> exchange.sendJson(202, Map.of("round", round))));
     }
 
-    ScrubStatus scrubStatus() {
-        return status.scrub();
+    /** Names only the lost keys that the caller may read. */
+    ScrubStatus scrubStatus(HttpExchange exchange) {
+        Credential caller = exchange.telemetry().caller();
+        return status.scrub().namingOnly(bucket -> caller.allows(Grant.Role.READ, bucket));
     }
 
     public void scrub(HttpExchange exchange) {
-        exchange.sendJson(200, status.scrub());
+        exchange.sendJson(200, scrubStatus(exchange));
     }
 
     public void startScrub(HttpExchange exchange) {
         status.startScrub(
-                () -> exchange.runOnEventLoop(() -> exchange.sendJson(202, status.scrub())));
+                () -> exchange.runOnEventLoop(() -> exchange.sendJson(202, scrubStatus(exchange))));
     }
 
     /**
@@ -179,7 +183,7 @@ public final class RepairRoutes {
         meters.gauge(
                 "coterie.storage.unrepaired.rows",
                 "Corrupt rows that are not repaired yet",
-                () -> status.scrub().unrepaired());
+                () -> status.scrub().unrepaired() + status.scrub().lost().count());
         meters.gauge(
                 "coterie.scrub.last.timestamp.seconds",
                 "When the last scrub finished; 0 if none has since start",

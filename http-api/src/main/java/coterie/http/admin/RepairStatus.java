@@ -41,6 +41,12 @@ public interface RepairStatus {
     /** Starts a new pass of the scrub at full rate. The callback runs once, on any thread. */
     void startScrub(Runnable onStarted);
 
+    /**
+     * Gives up the lost ordinary keys and ranges of all members that respond. The listener is
+     * called once, on any thread, with whether there were any.
+     */
+    void acceptLosses(long timeoutNanos, Consumer<Boolean> listener);
+
     /** The current rate limit of background work. */
     long backgroundBytesPerSecond();
 

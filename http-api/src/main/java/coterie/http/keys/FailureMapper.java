@@ -114,6 +114,11 @@ final class FailureMapper {
                         .map(FailureMapper::cause)
                         .filter(Objects::nonNull)
                         .collect(Collectors.joining(", "));
+        if (notMet.hasLostData()) {
+            return causes
+                    + ", and no replica supplied it: write or delete a lost key, or run"
+                    + " 'coterie accept-loss'";
+        }
         if (causes.isEmpty() && notMet.received() >= notMet.required()) {
             return "enough replicas responded, but they lack a write that the context names, or"
                     + " concurrent requests for the key interfered";
@@ -130,6 +135,7 @@ final class FailureMapper {
             case TIMEOUT -> report.replica() + " timed out";
             case UNREACHABLE -> report.replica() + " is unreachable";
             case UNVERIFIED -> report.replica() + " is awaiting repair";
+            case DATA_LOST -> report.replica() + " has lost data to corruption";
             case NO_LEASE -> report.replica() + " has no ring lease";
             case OVERLOADED -> report.replica() + " is overloaded";
             case FULL -> report.replica() + " has a full disk";

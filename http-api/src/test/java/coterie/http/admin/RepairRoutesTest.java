@@ -1,5 +1,6 @@
 package coterie.http.admin;
 
+import coterie.replication.api.Losses;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -209,7 +210,7 @@ class RepairRoutesTest {
     void aScrubCanBeStartedAndItsUnrepairedRowsAreReported() {
         assertThat(api.request("POST", "/v1/node/scrub").text()).contains("\"running\":true");
 
-        api.repair.scrub = new ScrubStatus(false, 1, 90, 3, 2, 5_000, true);
+        api.repair.scrub = new ScrubStatus(false, 1, 90, 3, 2, 5_000, true, Losses.NONE);
 
         assertThat(api.request("GET", "/v1/node/scrub").json())
                 .isEqualTo(api.request("GET", "/v1/node").json().get("scrub"));
@@ -217,5 +218,13 @@ class RepairRoutesTest {
                 .contains("coterie_storage_unrepaired_rows 2.0");
         assertThat(api.request("GET", "/v1/cluster/safety").text())
                 .contains("\"degraded\",\"text\":\"n1 has 2 corrupt rows");
+    }
+
+    @Test
+    void lostKeysAreNamedOnlyForTheCallersBuckets() {
+        Losses lost = new Losses(3, List.of("a/k", "b/k"), List.of("b/s"), List.of(7));
+
+        assertThat(lost.namingOnly("a"::equals).describe())
+                .isEqualTo("a/k, at least 2 unlisted keys, unknown keys of the partitions [7]");
     }
 }

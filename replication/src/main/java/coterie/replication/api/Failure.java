@@ -36,6 +36,11 @@ public sealed interface Failure
             return new QuorumNotMet(required, received, replicas, Outcome.UNKNOWN);
         }
 
+        /** Whether a read has failed because it met a lost key or range. */
+        public boolean hasLostData() {
+            return replicas.stream().anyMatch(report -> report.state() == ReplicaState.DATA_LOST);
+        }
+
         /** Returns a copy that reports the node's ring lease as expired. */
         public QuorumNotMet withExpiredLease(NodeId node) {
             List<ReplicaReport> reports = new ArrayList<>(replicas);
@@ -76,7 +81,9 @@ public sealed interface Failure
         /** The replica had not replied yet when other failures made the quorum impossible. */
         PENDING,
         /** The replica was the coordinator, and its ring lease expired before it could respond. */
-        NO_LEASE
+        NO_LEASE,
+        /** The replica has lost what a read asks for to corruption, and no other supplied it. */
+        DATA_LOST
     }
 
     /**

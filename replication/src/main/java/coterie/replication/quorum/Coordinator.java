@@ -174,6 +174,7 @@ public final class Coordinator {
      */
     private static boolean failedOnlyOnContext(ReadOutcome outcome) {
         return outcome instanceof Failure.QuorumNotMet failure
+                && !failure.hasLostData()
                 && failure.received() >= failure.required();
     }
 

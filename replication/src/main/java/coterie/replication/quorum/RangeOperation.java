@@ -178,7 +178,7 @@ public final class RangeOperation extends Operation<RangeOutcome> {
         }
         Consumer<Failure> onFailure =
                 failure -> {
-                    if (failure instanceof Failure.QuorumNotMet notMet) {
+                    if (failure instanceof Failure.QuorumNotMet notMet && !notMet.hasLostData()) {
                         coverage = coverage.and(Coverage.despite(notMet, true));
                         read(key, onEntry);
                     } else {

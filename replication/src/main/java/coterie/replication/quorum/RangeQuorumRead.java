@@ -313,7 +313,7 @@ final class RangeQuorumRead extends Operation<Failure>
                             query(from, true);
                         });
             }
-            case UNSUPPORTED, FULL, EXPIRED, STORAGE_FAILED, MISDIRECTED -> {}
+            case UNSUPPORTED, FULL, EXPIRED, STORAGE_FAILED, MISDIRECTED, DATA_LOST -> {}
         }
         onFailed(from, rejection.reason().toReplicaState());
     }

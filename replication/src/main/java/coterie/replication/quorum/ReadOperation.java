@@ -48,6 +48,8 @@ final class ReadOperation extends Operation<ReadOutcome>
     private final List<NodeId> rankedPrimaries;
     private final ReadReplies replies = new ReadReplies();
     private final List<NodeId> emptyFallbacks = new ArrayList<>(0);
+    private final List<NodeId> primariesWithLoss = new ArrayList<>(0);
+    private boolean ignoresLoss;
     private Round round;
     private int wantedReplies;
     private Stage stage = Stage.GATHERING;
@@ -87,6 +89,12 @@ final class ReadOperation extends Operation<ReadOutcome>
      */
     void startBeforeWrite(BiConsumer<Siblings, Failure> onMissed) {
         onQuorumMissed = onMissed;
+        startIgnoringLoss();
+    }
+
+    /** Reads a lost key as absent, so that a write can replace it. */
+    void startIgnoringLoss() {
+        ignoresLoss = true;
         start();
     }
 
@@ -116,6 +124,7 @@ final class ReadOperation extends Operation<ReadOutcome>
             ReadOperation restarted =
                     new ReadOperation(shard(), replica, retry, quorum, listener());
             restarted.onQuorumMissed = onQuorumMissed;
+            restarted.ignoresLoss = ignoresLoss;
             restarted.start();
         }
     }
@@ -271,6 +280,9 @@ final class ReadOperation extends Operation<ReadOutcome>
                 && reply.record().siblings().context().isEmpty()) {
             emptyFallbacks.add(from);
         }
+        if (reply.isLost() && !ignoresLoss && round.targetOf(from).isPrimary()) {
+            primariesWithLoss.add(from);
+        }
         recordState(from, reply.verified() ? ReplicaState.OK : ReplicaState.UNVERIFIED);
         advance();
     }
@@ -327,6 +339,10 @@ final class ReadOperation extends Operation<ReadOutcome>
                 && !round.hasEnoughPrimaries();
     }
 
+    private boolean hasFoundOnlyLoss() {
+        return !primariesWithLoss.isEmpty() && replies.merged().context().isEmpty();
+    }
+
     private boolean dependsOnEmptyFallback() {
         Round without = round;
         for (NodeId fallback : emptyFallbacks) {
@@ -337,7 +353,7 @@ final class ReadOperation extends Operation<ReadOutcome>
 
     /** The reachable primaries that have yet to respond, if fallbacks cannot replace them. */
     private List<NodeId> awaitedPrimaries() {
-        if (!dependsOnEmptyFallback() && !lacksPrimariesForWrite()) {
+        if (!dependsOnEmptyFallback() && !lacksPrimariesForWrite() && !hasFoundOnlyLoss()) {
             return List.of();
         }
         List<Target> pendingTargets = round.awaitedTargets();
@@ -370,7 +386,7 @@ final class ReadOperation extends Operation<ReadOutcome>
     }
 
     private void onQuorumMet() {
-        if (lacksPrimariesForWrite()) {
+        if (lacksPrimariesForWrite() || hasFoundOnlyLoss()) {
             fail(Event.QUORUM_IMPOSSIBLE);
             return;
         }
@@ -426,6 +442,9 @@ final class ReadOperation extends Operation<ReadOutcome>
     }
 
     private void fail(Event cause) {
+        if (hasFoundOnlyLoss()) {
+            primariesWithLoss.forEach(node -> recordState(node, ReplicaState.DATA_LOST));
+        }
         if (onQuorumMissed == null) {
             shard().recordEvent(cause);
             respond(round.quorumNotMet(Failure.Outcome.NOTHING_DONE));

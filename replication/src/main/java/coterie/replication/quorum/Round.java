@@ -192,7 +192,7 @@ final class Round {
                 case PENDING -> pending++;
                 case TIMEOUT -> timedOut++;
                 case UNVERIFIED -> unverified += set.quorum().isSloppy() ? 1 : 0;
-                case UNREACHABLE, OVERLOADED, FULL, NOT_READY, FAILED, NO_LEASE -> {}
+                case UNREACHABLE, OVERLOADED, FULL, NOT_READY, FAILED, NO_LEASE, DATA_LOST -> {}
             }
         }
         return new PositionCounts(filled, pending, timedOut, unverified);
@@ -228,7 +228,7 @@ final class Round {
             case PENDING -> 4;
             case UNVERIFIED -> 3;
             case TIMEOUT -> 2;
-            case UNREACHABLE, OVERLOADED, FULL, NOT_READY, FAILED, NO_LEASE ->
+            case UNREACHABLE, OVERLOADED, FULL, NOT_READY, FAILED, NO_LEASE, DATA_LOST ->
                     report.replica().isPrimary() ? 1 : 0;
         };
     }

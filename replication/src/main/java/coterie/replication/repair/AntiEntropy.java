@@ -1,5 +1,6 @@
 package coterie.replication.repair;
 
+import coterie.storage.LossMarker;
 import coterie.replication.repair.hint.DroppedHintRepair;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
@@ -180,6 +181,7 @@ public final class AntiEntropy {
     private void retryPendingRepairsPeriodically() {
         recordDataLossRepairs();
         repairContext.lostWritesTracker().reschedulePendingRepairs();
+        repairContext.lostWritesTracker().reviewLosses(partitions);
         runPendingRepairs();
         long jitter = shard.environment().random().nextLong(RETRY_NANOS / 4);
         shard.environment().schedule(RETRY_NANOS + jitter, this::retryPendingRepairsPeriodically);
@@ -402,7 +404,8 @@ public final class AntiEntropy {
         return !hasUnrecordedRepairs
                 && shard.engine().pendingRepairs().keySet().stream()
                         .noneMatch(pendingRepair ->
-                                pendingRepair.reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS);
+                                pendingRepair.reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS
+                                || LossMarker.ofPeer(pendingRepair.peer()) == LossMarker.LOCAL_COPIES);
     }
 
     /** The progress of the latest round. Thread-safe. */

@@ -120,6 +120,9 @@ public final class OrdinaryLag {
         Set<PendingRepair> repairs = shard.engine().pendingRepairs().keySet();
         pendingSinceNanos.keySet().retainAll(repairs);
         for (PendingRepair repair : repairs) {
+            if (!repair.isRepairable()) {
+                continue;
+            }
             long since = pendingSinceNanos.computeIfAbsent(repair, _ -> nowNanos);
             NodeId target =
                     repair.reason() == PendingRepair.Reason.MISSED_HINT

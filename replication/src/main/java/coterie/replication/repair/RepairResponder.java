@@ -1,5 +1,7 @@
 package coterie.replication.repair;
 
+import coterie.ring.PartitionId;
+import coterie.ring.Replicas;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
@@ -68,6 +70,10 @@ public final class RepairResponder {
                     tombstoneCollector
                             .counterCompactor()
                             .serve(fold, reply -> shard.reply(from, reply));
+            case RepairRequest.IsWhole query -> {
+                boolean isWhole = !repairContext.lostWritesTracker().lostRanges().lacksRecords(query.partition());
+                shard.reply(from, new RepairReply.Verified(query.id(), shard.epoch(), isWhole));
+            }
             case RepairRequest.VerifiedWithAll query -> {
                 boolean allVerified =
                         antiEntropy.isVerifiedWithAll(query.partition(), query.withinMillis());
@@ -90,7 +96,21 @@ public final class RepairResponder {
         if (request.partition().value() >= shape.partitioner().partitions()) {
             return Reason.MISDIRECTED;
         }
+        if (request instanceof RepairRequest.TreeNode
+                && isTakingOver(from, request.partition())
+                && repairContext.lostWritesTracker().mustKeep(request.partition())) {
+            return Reason.DATA_LOST;
+        }
         return isValid(from, request) ? null : Reason.MISDIRECTED;
+    }
+
+    /** Whether a ring change is moving some of this node's records to the peer. */
+    private boolean isTakingOver(NodeId peer, PartitionId partition) {
+        Replicas before = shard.placement().readReplicas(partition);
+        Replicas after = shard.placement().extraWriteReplicas(partition);
+        return shard.placement().isBuildingNewReplicas()
+                && after.position(peer) < before.position(peer)
+                && after.position(shard.self()) > before.position(shard.self());
     }
 
     private boolean isValid(NodeId from, RepairRequest<?> request) {
@@ -117,7 +137,7 @@ public final class RepairResponder {
                                     collect.tombstones().stream().map(Purge::expected).toList());
             case RepairRequest.FoldTotals fold ->
                     !sharedReplicaCounts.isEmpty() && isInPartition(fold, fold.key());
-            case RepairRequest.VerifiedWithAll _ ->
+            case RepairRequest.VerifiedWithAll _, RepairRequest.IsWhole _ ->
                     shard.placement().readReplicas(request.partition()).contains(shard.self())
                             && shard.rings().topology().hasMember(from);
             case RepairRequest.FetchRecords fetch ->

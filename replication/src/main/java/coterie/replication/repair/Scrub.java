@@ -1,5 +1,7 @@
 package coterie.replication.repair;
 
+import java.util.List;
+import coterie.replication.api.Losses;
 import coterie.replication.quorum.replica.LostWritesTracker;
 import coterie.replication.shard.CorruptKeys;
 import coterie.replication.shard.Event;
@@ -49,6 +51,7 @@ public final class Scrub {
     private final ShardContext shard;
     private final LostWritesTracker lostWritesTracker;
     private final CorruptKeys corruptRegisters;
+    private final CorruptKeys lostRegisters;
 
     /**
      * The records are read from here on first, so that a node that restarts often reaches all of
@@ -70,7 +73,8 @@ public final class Scrub {
      * @param repairRegister starts the repair of a strong key
      */
     public Scrub(
-            ShardContext shard, LostWritesTracker lostWritesTracker, Consumer<Key> repairRegister) {
+            ShardContext shard, LostWritesTracker lostWritesTracker, Consumer<Key> repairRegister, CorruptKeys lostRegisters) {
+        this.lostRegisters = lostRegisters;
         this.shard = shard;
         this.lostWritesTracker = lostWritesTracker;
         this.corruptRegisters =
@@ -81,7 +85,7 @@ public final class Scrub {
                                         .readRegister(
                                                 key,
                                                 (_, row) -> {
-                                                    if (row instanceof RegisterRow.Corrupt) {
+                                                    if (row instanceof RegisterRow.Corrupt && !lostRegisters.contains(key)) {
                                                         repairRegister.accept(key);
                                                     } else {
                                                         onWhole.run();
@@ -195,7 +199,7 @@ public final class Scrub {
             shard.recordEvent(Event.SCRUB_FOUND_CORRUPTION);
             if (table == ShardTable.RECORDS) {
                 lostWritesTracker.recoverRecord(key);
-                untracked += lostWritesTracker.corruptRecords().add(key) ? 0 : 1;
+                untracked += lostWritesTracker.track(key) ? 0 : 1;
             } else if (table == ShardTable.REGISTERS) {
                 untracked += corruptRegisters.add(key) ? 0 : 1;
             }
@@ -251,6 +255,7 @@ public final class Scrub {
                         + corruptRegisters.count()
                         + lostWritesTracker.corruptRecords().count(),
                 finishedAtMillis,
-                shard.engine().hasAllChecksums());
+                shard.engine().hasAllChecksums(),
+                lostWritesTracker.losses().plus(new Losses(lostRegisters.count(), List.of(), lostRegisters.names(), List.of())));
     }
 }

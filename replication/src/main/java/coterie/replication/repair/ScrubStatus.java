@@ -1,5 +1,9 @@
 package coterie.replication.repair;
 
+import coterie.replication.api.Losses;
+import java.util.Objects;
+import java.util.function.Predicate;
+
 /**
  * The progress and findings of the scrub.
  *
@@ -9,6 +13,7 @@ package coterie.replication.repair;
  * @param unrepaired the corrupt rows, found by the scrub or by reads, that are not whole again
  * @param finishedAtMillis when the last pass ended on the shard that finished first, or 0
  * @param hasAllChecksums false while rows from before an upgrade or a restore lack their checksums
+ * @param lost what no repair can restore; it does not count as unrepaired
  */
 public record ScrubStatus(
         boolean running,
@@ -17,10 +22,21 @@ public record ScrubStatus(
         long corrupt,
         long unrepaired,
         long finishedAtMillis,
-        boolean hasAllChecksums) {
+        boolean hasAllChecksums,
+        Losses lost) {
 
     /** The status before the first pass. */
-    public static final ScrubStatus NONE = new ScrubStatus(false, 0, 0, 0, 0, 0, true);
+    public static final ScrubStatus NONE = new ScrubStatus(false, 0, 0, 0, 0, 0, true, Losses.NONE);
+
+    /** Releases before 0.6 report no losses. */
+    public ScrubStatus {
+        lost = Objects.requireNonNullElse(lost, Losses.NONE);
+    }
+
+    /** See {@link Losses#namingOnly}. */
+    public ScrubStatus namingOnly(Predicate<String> buckets) {
+        return new ScrubStatus(running, passes, rows, corrupt, unrepaired, finishedAtMillis, hasAllChecksums, lost.namingOnly(buckets));
+    }
 
     /** Combines the statuses of two shards. */
     public ScrubStatus plus(ScrubStatus other) {
@@ -31,6 +47,7 @@ public record ScrubStatus(
                 corrupt + other.corrupt,
                 unrepaired + other.unrepaired,
                 Math.min(finishedAtMillis, other.finishedAtMillis),
-                hasAllChecksums && other.hasAllChecksums);
+                hasAllChecksums && other.hasAllChecksums,
+                lost.plus(other.lost));
     }
 }

@@ -59,7 +59,7 @@ public interface MemberSafety {
             NodeId target =
                     switch (repair.reason()) {
                         case MISSED_HINT -> repair.peer();
-                        case POSSIBLE_DATA_LOSS -> self;
+                        case POSSIBLE_DATA_LOSS, LOSS_MARKER -> self;
                     };
             partitions
                     .computeIfAbsent(target.value(), _ -> new TreeSet<>())

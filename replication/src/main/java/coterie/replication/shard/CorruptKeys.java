@@ -1,5 +1,6 @@
 package coterie.replication.shard;
 
+import coterie.replication.api.Losses;
 import coterie.ring.Key;
 import java.util.List;
 import java.util.Set;
@@ -20,6 +21,7 @@ public final class CorruptKeys {
     private final BiConsumer<Key, Runnable> checkAndRepair;
     private final Set<Key> keys = new TreeSet<>();
     private volatile int count;
+    private volatile List<String> names = List.of();
     private boolean isRetryScheduled;
 
     /**
@@ -35,7 +37,7 @@ public final class CorruptKeys {
     public boolean add(Key key) {
         if (keys.size() < CAPACITY) {
             keys.add(key);
-            count = keys.size();
+            publish();
         }
         scheduleRetry();
         return keys.contains(key);
@@ -55,13 +57,27 @@ public final class CorruptKeys {
         }
     }
 
-    private void remove(Key key) {
+    public void remove(Key key) {
         keys.remove(key);
-        count = keys.size();
+        publish();
     }
 
     /** Thread-safe. */
     public int count() {
         return count;
+    }
+
+    /** The first keys. Thread-safe. */
+    public List<String> names() {
+        return names;
+    }
+
+    public boolean contains(Key key) {
+        return keys.contains(key);
+    }
+
+    private void publish() {
+        names = Losses.names(keys);
+        count = keys.size();
     }
 }

@@ -1,5 +1,6 @@
 package coterie.replication.strong;
 
+import coterie.replication.shard.CorruptKeys;
 import coterie.replication.api.Health;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
@@ -52,6 +53,7 @@ final class RegisterRepair {
     private final Proposers proposers;
     private final TransactionCleanup cleanup;
     private final Set<Key> inProgress = new HashSet<>();
+    private final CorruptKeys lost;
 
     /** Which replicas have voted for the newest state after a repair. */
     enum Outcome {
@@ -71,6 +73,7 @@ final class RegisterRepair {
         this.shard = shard;
         this.replica = replica;
         this.proposers = proposers;
+        this.lost = new CorruptKeys(shard.environment(), this::checkForLoss);
     }
 
     /** Schedules a repair within the background budget, unless too many repairs are in progress. */
@@ -240,5 +243,26 @@ final class RegisterRepair {
     /** Cleans up the intent or unfinished transaction record in the register. */
     void cleanUpTransaction(Key key, RegisterState state, Runnable onDone) {
         cleanup.cleanUpRegister(key, state, onDone);
+    }
+
+    /** The corrupt registers that have too few intact replicas for a repair. */
+    CorruptKeys lost() {
+        return lost;
+    }
+
+    private void checkForLoss(Key key, Runnable onRepairable) {
+        AcceptorSet acceptors = StrongPlacement.acceptorSet(shard, key);
+        readReplicas(key, AcceptorRequest.Read.WITHOUT_VALUE, replies -> {
+            if (replies.stream().filter(AcceptorReply.CurrentState::isComplete).count() >= acceptors.majority()) {
+                onRepairable.run();
+            } else if (replies.size() == acceptors.members().size()) {
+                boolean _ = lost.add(key);
+            }
+        });
+    }
+
+    /** Records a corrupt register as lost if its replicas cannot repair it. */
+    void checkForLoss(Key key) {
+        checkForLoss(key, () -> {});
     }
 }

@@ -80,7 +80,7 @@ record StrongListingSource(
     public boolean isRetryable(Reason rejection) {
         return switch (rejection) {
             case OVERLOADED, NOT_READY, OTHER_EPOCH -> true;
-            case UNSUPPORTED, FULL, EXPIRED, STORAGE_FAILED, MISDIRECTED -> false;
+            case UNSUPPORTED, FULL, EXPIRED, STORAGE_FAILED, MISDIRECTED, DATA_LOST -> false;
         };
     }
 

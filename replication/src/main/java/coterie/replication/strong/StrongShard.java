@@ -1,5 +1,6 @@
 package coterie.replication.strong;
 
+import coterie.replication.shard.CorruptKeys;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Lag;
 import coterie.replication.api.ListOutcome;
@@ -380,5 +381,10 @@ public final class StrongShard {
         } catch (MalformedException _) {
             return Value.NEVER;
         }
+    }
+
+    /** The corrupt registers that only an accepted loss makes available again. */
+    public CorruptKeys lostRegisters() {
+        return repair.lost();
     }
 }

@@ -154,6 +154,7 @@ final class Sweep {
                 obsoleteKeys.add(entry.key());
             } else if (stored == null) {
                 shard.recordEvent(Event.SCRUB_FOUND_CORRUPTION);
+                repair.checkForLoss(entry.key());
                 repair(entry.key(), isLossAccepted, null);
             } else {
                 examine(entry.key(), stored, obsoleteKeys, ballots);

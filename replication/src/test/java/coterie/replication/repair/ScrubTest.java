@@ -1,5 +1,6 @@
 package coterie.replication.repair;
 
+import coterie.replication.shard.CorruptKeys;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
@@ -29,7 +30,7 @@ class ScrubTest {
                     ShardFixture.key(i),
                     ShardFixture.siblingsWithCounter(1, new Content("a/b", new byte[VALUE_BYTES])));
         }
-        Scrub scrub = new Scrub(fixture.n1().context(), fixture.n1().lostWritesTracker(), _ -> {});
+        Scrub scrub = new Scrub(fixture.n1().context(), fixture.n1().lostWritesTracker(), _ -> {}, new CorruptKeys(fixture.n1().context().environment(), (_, _) -> {}));
         simulateSecond(fixture, requestsPerSecond);
         simulateSecond(fixture, requestsPerSecond);
         scrub.start();

@@ -1,5 +1,6 @@
 package coterie.server.timeline;
 
+import coterie.replication.api.Losses;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
@@ -49,7 +50,7 @@ final class RepairLines {
         for (PendingRepair repair : repairs) {
             BitSet partitions =
                     switch (repair.reason()) {
-                        case POSSIBLE_DATA_LOSS -> own;
+                        case POSSIBLE_DATA_LOSS, LOSS_MARKER -> own;
                         case MISSED_HINT ->
                                 missedPartitions.computeIfAbsent(repair.peer(), _ -> new BitSet());
                     };
@@ -61,6 +62,14 @@ final class RepairLines {
                         partitions,
                         "hints for " + target + " were dropped",
                         "the partitions with dropped hints for " + target + " are verified"));
+    }
+
+    void observeLosses(Losses losses) {
+        if (losses.count() == 0) {
+            log.setNormal("losses", self + " has no lost data any more");
+        } else {
+            log.set("losses", self + " has lost " + losses.describe() + " to corruption");
+        }
     }
 
     private void observe(BitSet unverified, String cause, String verified) {

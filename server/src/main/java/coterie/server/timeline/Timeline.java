@@ -1,5 +1,6 @@
 package coterie.server.timeline;
 
+import coterie.storage.PendingRepair;
 import coterie.replication.Node;
 import coterie.replication.api.Health;
 import coterie.replication.membership.MetadataLog;
@@ -124,7 +125,9 @@ public final class Timeline {
             repair.observeRepairs(
                     shards.stream()
                             .flatMap(shard -> shard.engine().pendingRepairs().keySet().stream())
+                            .filter(PendingRepair::isRepairable)
                             .toList());
+            repair.observeLosses(node.repair().scrubStatus().lost());
             states.writeDue();
         }
     }

@@ -82,6 +82,7 @@ final class TranscriptFormatter {
             case ReadRange range -> "ReadRange " + range.fetch().keys().bucket();
             case PeerReply.RangePage page -> "RangePage, " + page.rows().size();
             case PeerRequest.Probe _ -> "Probe";
+            case PeerRequest.AcceptLoss _ -> "AcceptLoss";
             case ReportRequest report -> "Report " + report.topic();
             case RegisterRequest.AcceptorCall request ->
                     request.request().getClass().getSimpleName() + " " + request.key();
@@ -116,6 +117,7 @@ final class TranscriptFormatter {
                     PeerReply.Ack _,
                     PeerReply.TraceSteps _,
                     PeerReply.ReportReply _,
+                    PeerReply.LossAccepted _,
                     Gossip _ ->
                     message.getClass().getSimpleName();
 
@@ -175,6 +177,7 @@ final class TranscriptFormatter {
                             + collect.tombstones().stream()
                                     .map(purge -> purge.expected().key().toString())
                                     .collect(Collectors.joining(" "));
+            case RepairRequest.IsWhole _ -> "IsWhole" + partition;
             case RepairRequest.VerifiedWithAll query ->
                     "VerifiedWithAll" + partition + " within " + query.withinMillis() + " ms";
             case RepairRequest.FetchRecords fetch ->

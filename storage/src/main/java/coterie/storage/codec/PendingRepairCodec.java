@@ -1,5 +1,6 @@
 package coterie.storage.codec;
 
+import coterie.storage.LossMarker;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
@@ -27,7 +28,7 @@ public final class PendingRepairCodec {
         out.u8(
                 switch (pendingRepair.reason()) {
                     case MISSED_HINT -> MISSED_HINT;
-                    case POSSIBLE_DATA_LOSS -> POSSIBLE_DATA_LOSS;
+                    case POSSIBLE_DATA_LOSS, LOSS_MARKER -> POSSIBLE_DATA_LOSS;
                 });
         KeyCodec.encodeTarget(out, pendingRepair.peer());
     }
@@ -47,7 +48,7 @@ public final class PendingRepairCodec {
                 peer,
                 switch (reason) {
                     case MISSED_HINT -> PendingRepair.Reason.MISSED_HINT;
-                    case POSSIBLE_DATA_LOSS -> PendingRepair.Reason.POSSIBLE_DATA_LOSS;
+                    case POSSIBLE_DATA_LOSS -> LossMarker.ofPeer(peer) == null ? PendingRepair.Reason.POSSIBLE_DATA_LOSS : PendingRepair.Reason.LOSS_MARKER;
                     default ->
                             throw new MalformedException("unknown pending repair reason " + reason);
                 });

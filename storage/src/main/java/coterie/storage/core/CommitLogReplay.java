@@ -1,5 +1,9 @@
 package coterie.storage.core;
 
+import coterie.storage.LossMarker;
+import coterie.ring.PartitionId;
+import coterie.storage.PendingRepair;
+import coterie.storage.table.RowKeys;
 import coterie.ring.Partitioner;
 import coterie.storage.RecordLookup;
 import coterie.storage.ShardTable;
@@ -250,8 +254,12 @@ final class CommitLogReplay {
                     .forEach(partition ->
                             memtable.put(
                                     ShardTable.REGISTERS,
-                                    RegisterRowReader.partitionRowKey(partition),
-                                    null));
+                                    RegisterRowReader.partitionRowKey(partition), null));
+            for (PartitionId partition : partitioner.all()) {
+                for (PendingRepair marker : LossMarker.forUnknownKeys(partition, commitLog.hasSingleCopyRecords())) {
+                    memtable.put(ShardTable.PENDING_REPAIRS, RowKeys.pendingRepair(marker), ByteBuffer.wrap(RowKeys.encodeLong(lastState.commitNumber())));
+                }
+            }
         }
         storeRows(lastState);
         ShardState storedState = isCorrupt ? stateAfterDataLoss(lastState) : lastState;

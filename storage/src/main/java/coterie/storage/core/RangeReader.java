@@ -73,8 +73,7 @@ record RangeReader(Tables tables, WriteBuffers buffers) {
                 at -> {
                     RecordLookup record = at.record();
                     boolean isLive =
-                            record instanceof RecordLookup.Corrupt
-                                    || listing.isLive(record.siblings());
+                            record.isLost() || listing.isLive(record.siblings());
                     return new Decoded<>(
                             isLive ? at.key() : null,
                             digestIfDeleted(at.key(), record),

@@ -1,5 +1,6 @@
 package coterie.storage.core;
 
+import coterie.storage.LossMarker;
 import java.util.Arrays;
 import java.nio.ByteBuffer;
 import coterie.storage.log.CommitLog;
@@ -186,6 +187,11 @@ public final class Salvage {
         IndexBuilder indexes = new IndexBuilder(copy, shard, commit, replayed.sequence());
         indexes.run();
         toCompare.addAll(lostRecords);
+        for (PartitionId partition : lostRecords) {
+            for (PendingRepair marker : LossMarker.forUnknownKeys(partition, log.hasSingleCopyRecords())) {
+                copy.put(ShardTable.PENDING_REPAIRS, RowKeys.pendingRepair(marker), RowKeys.encodeLong(commit));
+            }
+        }
         for (PartitionId partition : toCompare) {
             copy.put(ShardTable.PENDING_REPAIRS, RowKeys.pendingRepair(PendingRepair.withUnknownPeer(partition)), RowKeys.encodeLong(commit));
         }

@@ -1,5 +1,7 @@
 package coterie.replication.quorum.replica;
 
+import coterie.replication.api.Losses;
+import coterie.storage.RecordLookup;
 import coterie.replication.repair.hint.DroppedHintRepair;
 import coterie.replication.shard.CorruptKeys;
 import coterie.replication.shard.ShardContext;
@@ -49,6 +51,8 @@ public final class LostWritesTracker {
     private final ShardContext shard;
     private final DroppedHintRepair droppedHintRepair;
     private final CorruptKeys corruptRecords;
+    private final LostKeys lostKeys;
+    private final LostRanges lostRanges;
     private final Set<Key> recoveringKeys = new TreeSet<>();
     private final Set<PartitionId> partitionsToReschedule = new TreeSet<>();
 
@@ -59,6 +63,8 @@ public final class LostWritesTracker {
         this.shard = shard;
         this.droppedHintRepair = droppedHintRepair;
         this.corruptRecords = new CorruptKeys(shard.environment(), this::checkAndRecover);
+        this.lostKeys = new LostKeys(shard, this::recoverRecord);
+        this.lostRanges = new LostRanges(shard);
     }
 
     /** The records that are known to be corrupt or unverified. */
@@ -104,6 +110,7 @@ public final class LostWritesTracker {
         Replicas replicas = shard.placement().readReplicas(partition);
         int effectiveN = Math.max(n, shard.rings().bucketProperties(bucket).n());
         if (partitionsToReschedule.contains(partition)
+                || lostRanges.isUndecided(partition)
                 || hasPendingRepairWithNonReplica(pendingRepairs, partition, replicas)) {
             return false;
         }
@@ -226,14 +233,80 @@ public final class LostWritesTracker {
      * many recoveries are.
      */
     public void recoverRecord(Key key) {
-        boolean _ = corruptRecords.add(key);
+        boolean _ = track(key);
         if (recoveringKeys.size() < RecordRecovery.MAX_IN_FLIGHT && recoveringKeys.add(key)) {
             droppedHintRepair.onCorruptRecord(shard.rings().partitionOf(key));
             List<NodeId> peers =
                     shard.placement().readReplicas(shard.rings().partitionOf(key)).nodes().stream()
                             .filter(node -> !node.equals(shard.self()))
                             .toList();
-            new RecordRecovery(shard, key, peers, () -> recoveringKeys.remove(key)).start();
+            new RecordRecovery(shard, key, peers, isLost -> onDecided(key, isLost), () -> recoveringKeys.remove(key)).start();
         }
+    }
+
+    /** Returns false if the key needs repair, but there is no space to remember it. */
+    public boolean track(Key key) {
+        return lostKeys.isConfirmed(key) || corruptRecords.add(key);
+    }
+
+    private void onDecided(Key key, boolean isLost) {
+        if (isLost) {
+            lostKeys.confirm(key);
+            corruptRecords.remove(key);
+        } else {
+            lostKeys.remove(key);
+        }
+    }
+
+    /**
+     * Whether recovery could add nothing to a record that was just read. Starts it if necessary. A
+     * lost key is as complete as it can be, so its next write counts at once.
+     */
+    boolean checkRecord(Key key, RecordLookup lookup) {
+        if (lookup.verified()) {
+            return true;
+        }
+        if (lookup instanceof RecordLookup.Corrupt) {
+            lostKeys.remove(key);
+        }
+        boolean wasLost = lostKeys.isConfirmed(key);
+        if (!wasLost || !lookup.isLost()) {
+            recoverRecord(key);
+        }
+        return wasLost;
+    }
+
+    public LostRanges lostRanges() {
+        return lostRanges;
+    }
+
+    /** Thread-safe. */
+    public Losses losses() {
+        return lostKeys.losses().plus(lostRanges.losses());
+    }
+
+    /** Called periodically, with the shard's partitions. */
+    public void reviewLosses(List<PartitionId> partitions) {
+        lostKeys.review();
+        lostRanges.review(partitions);
+    }
+
+    /** Begins to give up the lost keys and ranges, and returns whether there are any. */
+    public boolean acceptLosses() {
+        boolean hasAny = losses().count() > 0;
+        lostKeys.accept();
+        lostRanges.accept();
+        return hasAny;
+    }
+
+    /**
+     * Whether the partition must not move, because its next replica would report lost keys as
+     * absent. A recovery that is about to decide counts too: the transfer may have started it.
+     */
+    public boolean mustKeep(PartitionId partition) {
+        return lostKeys.hasAnyIn(partition)
+                || lostRanges.isLost(partition, 1)
+                || (recoveringKeys.stream().map(shard.rings()::partitionOf).anyMatch(partition::equals)
+                        && peers(partition).stream().allMatch(shard::isResponsive));
     }
 }

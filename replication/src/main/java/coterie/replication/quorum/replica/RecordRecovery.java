@@ -1,5 +1,7 @@
 package coterie.replication.quorum.replica;
 
+import java.util.function.Consumer;
+import coterie.storage.RecordLookup;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.ShardContext;
@@ -31,6 +33,8 @@ import java.util.TreeMap;
  * were current, and no node knew more (the double collect of Afek et al., "Atomic Snapshots of
  * Shared Memory", JACM 1993).
  *
+ * <p>If no replica has anything, the key is lost, and its record stays empty and unverified.
+ *
  * <p>The replica runs this itself, and replaces the corrupt record with a new one before it sends
  * requests. So no late or duplicate message can mark a record as verified that has been corrupted
  * again since.
@@ -53,6 +57,7 @@ final class RecordRecovery extends Operation<Boolean> {
 
     private final Key key;
     private final List<NodeId> peers;
+    private final Consumer<Boolean> onDecided;
     private Siblings merged = Siblings.NONE;
     private int replicaCount = 1;
     private Map<NodeId, PeerRecord> replies = new TreeMap<>();
@@ -62,9 +67,10 @@ final class RecordRecovery extends Operation<Boolean> {
 
     /**
      * @param peers every other node that may hold the key
+     * @param onDecided receives whether the key is lost, unless the recovery fails
      * @param onDone runs when another recovery of the key may start
      */
-    RecordRecovery(ShardContext shard, Key key, List<NodeId> peers, Runnable onDone) {
+    RecordRecovery(ShardContext shard, Key key, List<NodeId> peers, Consumer<Boolean> onDecided, Runnable onDone) {
         super(
                 shard,
                 TIMEOUT_NANOS,
@@ -77,6 +83,7 @@ final class RecordRecovery extends Operation<Boolean> {
                 });
         this.key = key;
         this.peers = peers;
+        this.onDecided = onDecided;
     }
 
     void start() {
@@ -119,7 +126,11 @@ final class RecordRecovery extends Operation<Boolean> {
         }
         if (replies.equals(previousReplies)
                 || replies.values().stream().allMatch(PeerRecord::verified)) {
-            storeMerged(true, this::onVerified);
+            if (merged.context().isEmpty()) {
+                shard().engine().read(key, this::decide);
+            } else {
+                storeMerged(true, this::onVerified);
+            }
         } else {
             previousReplies = replies;
             replies = new TreeMap<>();
@@ -127,7 +138,20 @@ final class RecordRecovery extends Operation<Boolean> {
         }
     }
 
+    private void decide(RecordLookup local) {
+        if (hasEnded()) {
+            return;
+        }
+        if (local.isLost()) {
+            onDecided.accept(true);
+            finish(false);
+        } else {
+            storeMerged(true, this::onVerified);
+        }
+    }
+
     private void onVerified() {
+        onDecided.accept(false);
         shard().recordEvent(Event.KEY_VERIFIED);
         finish(true);
     }

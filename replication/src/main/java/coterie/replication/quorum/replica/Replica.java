@@ -86,13 +86,10 @@ public final class Replica {
     }
 
     private PeerReply.ReadReply readReply(PeerRequest.Read request, RecordLookup lookup) {
-        if (!lookup.verified()) {
-            lostWritesTracker.recoverRecord(request.key());
-        }
         int replicaCount =
                 lookup instanceof RecordLookup.Found found ? found.record().replicaCount() : 0;
         boolean verified =
-                lookup.verified()
+                lostWritesTracker.checkRecord(request.key(), lookup)
                         && lostWritesTracker.countsForStrictRead(
                                 request.key(), request.n(), request.r());
         PeerReply.ReadReply reply =
@@ -100,11 +97,27 @@ public final class Replica {
                         request.id(),
                         shard.epoch(),
                         new ReplicatedRecord(lookup.siblings(), replicaCount),
-                        verified);
+                        verified,
+                        false,
+                        lookup.isLost() || isInLostRange(request, lookup));
         VersionDigest knownDigest = request.knownDigest();
         return knownDigest != null && knownDigest.equals(reply.record().digest(request.key()))
                 ? reply.asDigestMatch()
                 : reply;
+    }
+
+    private boolean isInLostRange(PeerRequest.Read request, RecordLookup lookup) {
+        return lookup.siblings().context().isEmpty()
+                && lostWritesTracker.lostRanges().isLost(shard.rings().partitionOf(request.key()), request.n());
+    }
+
+    /** A page of a lost range could omit keys silently. */
+    private boolean rejectIfLost(NodeId from, PeerRequest<?> request, PartitionId partition, int n) {
+        boolean isLost = lostWritesTracker.lostRanges().isLost(partition, n);
+        if (isLost) {
+            shard.reply(from, new PeerReply.Refused(request.id(), shard.epoch(), Reason.DATA_LOST));
+        }
+        return isLost;
     }
 
     public void storeReplicatedWrite(NodeId from, WriteRequest.Replicate request) {
@@ -258,6 +271,9 @@ public final class Replica {
         Quorum readQuorum =
                 QuorumSpec.ofListing(bucket, bucket.r(), bucket.kind())
                         .resolve(shard.placement().listSize(bucket.kind()));
+        if (rejectIfLost(from, request, request.partition(), readQuorum.n())) {
+            return;
+        }
         Listing listing =
                 new Listing(
                         request.partition(),
@@ -292,6 +308,9 @@ public final class Replica {
 
     /** Serves one page of a range read. */
     public void serveRangeRead(NodeId from, ReadRange request) {
+        if (rejectIfLost(from, request, request.fetch().keys().partition(), request.fetch().n())) {
+            return;
+        }
         shard.budget().recordPeerRequest();
         // Checks before and after the scan, because a repair may finish or a ring change may drop
         // data in between.

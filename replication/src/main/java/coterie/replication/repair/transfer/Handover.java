@@ -88,6 +88,10 @@ final class Handover {
      * @param listener receives whether the handover is complete
      */
     void attempt(Consumer<Boolean> listener) {
+        if (!shouldDrop && lostWritesTracker.mustKeep(partition)) {
+            listener.accept(false);
+            return;
+        }
         if (pages.position() != null) {
             scan(listener);
             return;

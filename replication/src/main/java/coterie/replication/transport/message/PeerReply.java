@@ -33,6 +33,7 @@ public sealed interface PeerReply extends Message
                 PeerReply.RangePage,
                 PeerReply.Ack,
                 PeerReply.ReportReply,
+                PeerReply.LossAccepted,
                 PeerReply.Refused,
                 PeerReply.ChangePage,
                 PeerReply.StampsReply,
@@ -45,23 +46,26 @@ public sealed interface PeerReply extends Message
      * @param verified whether a strict read may count this reply
      * @param matchesDigest whether the record matches {@link PeerRequest.Read#knownDigest}, in
      *     which case an empty record is sent instead
+     * @param isLost whether the record is empty, and corruption may be the reason. Older nodes
+     *     neither set nor read this flag
      */
     record ReadReply(
-            long id, Epoch epoch, ReplicatedRecord record, boolean verified, boolean matchesDigest)
+            long id, Epoch epoch, ReplicatedRecord record, boolean verified, boolean matchesDigest, boolean isLost)
             implements PeerReply {
 
         static final int KIND = 0x81;
         private static final int VERIFIED = 1;
         private static final int MATCHES_DIGEST = 2;
+        private static final int LOST = 4;
 
         /** Creates a reply that includes the record. */
         public ReadReply(long id, Epoch epoch, ReplicatedRecord record, boolean verified) {
-            this(id, epoch, record, verified, false);
+            this(id, epoch, record, verified, false, false);
         }
 
         /** Returns a copy without the record, for a requester that already has it. */
         public ReadReply asDigestMatch() {
-            return new ReadReply(id, epoch, new ReplicatedRecord(Siblings.NONE, 0), verified, true);
+            return new ReadReply(id, epoch, new ReplicatedRecord(Siblings.NONE, 0), verified, true, isLost);
         }
 
         @Override
@@ -71,7 +75,7 @@ public sealed interface PeerReply extends Message
 
         @Override
         public void encode(Output out) {
-            out.u8((verified ? VERIFIED : 0) | (matchesDigest ? MATCHES_DIGEST : 0));
+            out.u8((verified ? VERIFIED : 0) | (matchesDigest ? MATCHES_DIGEST : 0) | (isLost ? LOST : 0));
             out.u8(record.replicaCount());
             VersionCodec.encode(out, record.siblings());
         }
@@ -86,7 +90,8 @@ public sealed interface PeerReply extends Message
                     epoch,
                     new ReplicatedRecord(VersionCodec.decodeSiblings(in), replicaCount),
                     (flags & VERIFIED) != 0,
-                    (flags & MATCHES_DIGEST) != 0);
+                    (flags & MATCHES_DIGEST) != 0,
+                    (flags & LOST) != 0);
         }
     }
 
@@ -333,7 +338,9 @@ public sealed interface PeerReply extends Message
          */
         MISDIRECTED,
         /** The sender has a different ring epoch. */
-        OTHER_EPOCH;
+        OTHER_EPOCH,
+        /** The partition has a loss that no operator has accepted. */
+        DATA_LOST;
 
         private static final List<Reason> ALL = List.of(values());
 
@@ -367,6 +374,7 @@ public sealed interface PeerReply extends Message
             return switch (this) {
                 case OVERLOADED -> ReplicaState.OVERLOADED;
                 case FULL -> ReplicaState.FULL;
+                case DATA_LOST -> ReplicaState.DATA_LOST;
                 case NOT_READY -> ReplicaState.NOT_READY;
                 case EXPIRED -> ReplicaState.TIMEOUT;
                 case UNSUPPORTED, STORAGE_FAILED, MISDIRECTED, OTHER_EPOCH -> ReplicaState.FAILED;
@@ -498,6 +506,26 @@ public sealed interface PeerReply extends Message
                 stamps.add(ChangeCodec.decodeStamp(in));
             }
             return new StampsReply(id, epoch, stamps);
+        }
+    }
+
+    /**
+     * A shard has begun to give up its lost keys and ranges.
+     *
+     * @param shardCount the number of shards of the node
+     */
+    record LossAccepted(long id, Epoch epoch, int shardCount, boolean hadLoss) implements PeerReply {
+        static final int KIND = 0x9E;
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u8(shardCount - 1);
+            out.u8(hadLoss ? 1 : 0);
         }
     }
 }

@@ -24,6 +24,7 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
                 PeerRequest.ListKeys,
                 PeerRequest.Probe,
                 PeerRequest.ReportRequest,
+                PeerRequest.AcceptLoss,
                 FeedPeerRequest,
                 PeerRequest.ReadRange,
                 RegisterRequest,
@@ -346,6 +347,31 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
 
         static ReportRequest decode(long id, Epoch epoch, Input in) throws MalformedException {
             return new ReportRequest(id, epoch, in.text());
+        }
+    }
+
+    /** An operator gives up all lost keys and ranges of the partition's shard. */
+    record AcceptLoss(long id, Epoch epoch, PartitionId partition) implements PeerRequest<PeerReply.LossAccepted> {
+        static final int KIND = 0x1E;
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partition;
+        }
+
+        @Override
+        public Class<PeerReply.LossAccepted> replyType() {
+            return PeerReply.LossAccepted.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u16(partition.value());
         }
     }
 }

@@ -478,4 +478,24 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
                     id, epoch, partition, new SegmentQuery.Between(minReplicaCount, boundaries));
         }
     }
+
+    /** Asks whether the replica has, or has restored, all records that it ever stored. */
+    record IsWhole(long id, Epoch epoch, PartitionId partition) implements RepairRequest<RepairReply.Verified> {
+        static final int KIND = 0x1F;
+
+        @Override
+        public Class<RepairReply.Verified> replyType() {
+            return RepairReply.Verified.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u16(partition.value());
+        }
+    }
 }

@@ -285,6 +285,14 @@ class MessageLayoutTest {
     }
 
     @Test
+    void encodesLosses() {
+        PartitionId partition = new PartitionId(63);
+        assertLayout(new PeerRequest.AcceptLoss(ID, EPOCH, partition), "1e" + HEADER + "003f");
+        assertLayout(new RepairRequest.IsWhole(ID, EPOCH, partition), "1f" + HEADER + "003f");
+        assertLayout(new PeerReply.LossAccepted(ID, EPOCH, 3, true), "9e" + HEADER + "0201");
+    }
+
+    @Test
     void encodesGossip() {
         List<Rumour> rumours =
                 List.of(
@@ -433,7 +441,7 @@ class MessageLayoutTest {
 
     @Test
     void encodesRejections() {
-        List<String> codes = List.of("00", "01", "02", "03", "04", "05", "06", "07");
+        List<String> codes = List.of("00", "01", "02", "03", "04", "05", "06", "07", "08");
         List<PeerReply.Reason> reasons =
                 List.of(
                         PeerReply.Reason.UNSUPPORTED,
@@ -443,7 +451,8 @@ class MessageLayoutTest {
                         PeerReply.Reason.EXPIRED,
                         PeerReply.Reason.STORAGE_FAILED,
                         PeerReply.Reason.MISDIRECTED,
-                        PeerReply.Reason.OTHER_EPOCH);
+                        PeerReply.Reason.OTHER_EPOCH,
+                        PeerReply.Reason.DATA_LOST);
         assertThat(reasons).containsExactly(PeerReply.Reason.values());
         for (int i = 0; i < reasons.size(); i++) {
             assertLayout(
@@ -523,7 +532,8 @@ class MessageLayoutTest {
                         ReplicaState.NOT_READY,
                         ReplicaState.FAILED,
                         ReplicaState.PENDING,
-                        ReplicaState.NO_LEASE);
+                        ReplicaState.NO_LEASE,
+                        ReplicaState.DATA_LOST);
         assertThat(Rumour.State.values())
                 .containsExactly(Rumour.State.ALIVE, Rumour.State.SUSPECT, Rumour.State.DEAD);
         assertThat(Outcome.values()).containsExactly(Outcome.NOTHING_DONE, Outcome.UNKNOWN);

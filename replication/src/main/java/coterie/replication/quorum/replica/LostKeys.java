@@ -1,0 +1,205 @@
+package coterie.replication.quorum.replica;
+
+import coterie.replication.shard.BackgroundBudget;
+import java.util.stream.Collectors;
+import java.util.function.Consumer;
+import java.util.Iterator;
+import coterie.ring.Key;
+import java.util.function.LongConsumer;
+import coterie.storage.LossMarker;
+import coterie.replication.api.Losses;
+import java.util.Map;
+import coterie.storage.Merge;
+import coterie.storage.Page;
+import coterie.ring.PartitionId;
+import coterie.replication.shard.PartitionScanner;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange;
+import coterie.storage.RecordLookup;
+import coterie.storage.ReplicatedRecord;
+import coterie.storage.Scan;
+import java.util.Set;
+import coterie.replication.shard.ShardContext;
+import coterie.storage.version.Siblings;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import coterie.storage.UpdateOutcome;
+import java.util.List;
+
+/**
+ * Tracks the corrupt records that no replica could restore. Each stays on disk as an empty
+ * unverified record. A marker on its partition leads a scan to it after a restart.
+ */
+final class LostKeys {
+    /** Further keys are found when these are resolved. Their reads fail all the same. */
+    static final int CAPACITY = 1_024;
+
+    private static final int PAGE_RECORDS = 128;
+    private static final long PAGE_BYTES = 512L << 10;
+
+    private final ShardContext shard;
+    private final Consumer<Key> recover;
+
+    /** The value tells whether this process has asked all replicas for the key. */
+    private final Map<Key, Boolean> keys = new TreeMap<>();
+
+    private final Set<PartitionId> toAccept = new TreeSet<>();
+    private boolean isScanning;
+    private volatile Losses known = Losses.NONE;
+
+    LostKeys(ShardContext shard, Consumer<Key> recover) {
+        this.shard = shard;
+        this.recover = recover;
+    }
+
+    boolean isConfirmed(Key key) {
+        return keys.getOrDefault(key, false);
+    }
+
+    void confirm(Key key) {
+        if (!isConfirmed(key)) {
+            mark(shard.rings().partitionOf(key));
+        }
+        put(key, true);
+    }
+
+    private void mark(PartitionId partition) {
+        shard.engine().updatePendingRepairs(new PendingRepairChange.MarkPending(LossMarker.KEYS.in(partition)), () -> {});
+    }
+
+    private void put(Key key, boolean isConfirmed) {
+        if (keys.size() < CAPACITY || keys.containsKey(key)) {
+            keys.merge(key, isConfirmed, Boolean::logicalOr);
+            publish();
+        }
+    }
+
+    void remove(Key key) {
+        if (keys.remove(key) != null) {
+            publish();
+        }
+    }
+
+    private void publish() {
+        known = new Losses(keys.size(), Losses.names(keys.keySet()), List.of(), List.of());
+    }
+
+    /** Thread-safe. A marker counts as one key until the scan has found its keys. */
+    Losses losses() {
+        Losses current = known;
+        return new Losses(Math.max(current.keyCount(), marked().size()), current.keys(), List.of(), List.of());
+    }
+
+    private List<PartitionId> marked() {
+        return shard.engine().pendingRepairs().keySet().stream()
+                .filter(row -> LossMarker.ofPeer(row.peer()) == LossMarker.KEYS)
+                .map(PendingRepair::partition)
+                .toList();
+    }
+
+    private Set<PartitionId> partitionsOfKeys() {
+        return keys.keySet().stream().map(shard.rings()::partitionOf).collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    boolean hasAnyIn(PartitionId partition) {
+        return marked().contains(partition) || partitionsOfKeys().contains(partition);
+    }
+
+    /** Notices the keys that were written since. It asks no peer about the others. */
+    void review() {
+        for (Key key : List.copyOf(keys.keySet())) {
+            shard.engine().read(key, lookup -> {
+                if (lookup.verified()) {
+                    remove(key);
+                } else if (!lookup.isLost()) {
+                    recover.accept(key);
+                }
+            });
+        }
+        Set<PartitionId> unmarked = partitionsOfKeys();
+        marked().forEach(unmarked::remove);
+        unmarked.forEach(this::mark);
+        scanNext();
+    }
+
+    /** Makes the lost keys absent. */
+    void accept() {
+        toAccept.addAll(marked());
+        scanNext();
+    }
+
+    private void scanNext() {
+        Set<PartitionId> listed = partitionsOfKeys();
+        for (PartitionId partition : marked()) {
+            boolean needsNames = keys.size() < CAPACITY && !listed.contains(partition);
+            if (!isScanning && (needsNames || toAccept.contains(partition))) {
+                isScanning = true;
+                new Search(partition).start();
+            }
+        }
+    }
+
+    /** Lists or accepts a partition's lost keys, and clears its marker if none remains. */
+    private final class Search {
+        private final PartitionId partition;
+        private final boolean accepts;
+        private final long markedAt;
+        private boolean hasLostKeys;
+
+        Search(PartitionId partition) {
+            this.partition = partition;
+            this.accepts = toAccept.remove(partition);
+            this.markedAt = shard.engine().pendingRepairs().getOrDefault(LossMarker.KEYS.in(partition), 0L);
+        }
+
+        void start() {
+            new PartitionScanner<Scan.Entry>(shard, after -> new Scan(partition, after, PAGE_RECORDS, PAGE_BYTES), () -> true)
+                    .run(this::onPage, this::finish);
+        }
+
+        private void onPage(Page<Scan.Entry, Key> page, LongConsumer next) {
+            long pauseNanos = shard.budget().spend(BackgroundBudget.readCostBytes(page));
+            List<Key> lost = page.entries().stream()
+                    .filter(entry -> entry.lookup() instanceof RecordLookup.Found found && found.isLost())
+                    .map(Scan.Entry::key)
+                    .toList();
+            if (accepts) {
+                acceptEach(lost.iterator(), () -> next.accept(pauseNanos));
+                return;
+            }
+            for (Key key : lost) {
+                hasLostKeys = true;
+                put(key, false);
+                recover.accept(key);
+            }
+            next.accept(pauseNanos);
+        }
+
+        private void acceptEach(Iterator<Key> lost, Runnable onDone) {
+            if (!lost.hasNext()) {
+                onDone.run();
+                return;
+            }
+            Key key = lost.next();
+            shard.engine().update(key, new Merge(new ReplicatedRecord(Siblings.NONE, 1), true), outcome -> {
+                if (outcome instanceof UpdateOutcome.Durable) {
+                    remove(key);
+                } else {
+                    hasLostKeys = true;
+                }
+                acceptEach(lost, onDone);
+            });
+        }
+
+        private void finish() {
+            isScanning = false;
+            if (hasLostKeys) {
+                scanNext();
+            } else {
+                toAccept.remove(partition);
+                shard.engine().updatePendingRepairs(
+                        new PendingRepairChange.MarkRepaired(LossMarker.KEYS.in(partition), markedAt), LostKeys.this::scanNext);
+            }
+        }
+    }
+}

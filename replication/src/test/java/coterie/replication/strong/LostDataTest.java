@@ -1,0 +1,261 @@
+package coterie.replication.strong;
+
+import coterie.replication.membership.metadata.ClusterVersion;
+import java.util.ArrayList;
+import org.junit.jupiter.api.BeforeEach;
+import coterie.replication.membership.metadata.Command;
+import java.util.function.Consumer;
+import coterie.storage.version.Content;
+import coterie.replication.shard.CorruptKeys;
+import org.junit.jupiter.params.provider.CsvSource;
+import coterie.replication.api.Failure;
+import coterie.replication.api.GetRequest;
+import java.io.IOException;
+import java.util.stream.IntStream;
+import coterie.ring.Key;
+import coterie.storage.codec.KeyCodec;
+import coterie.replication.api.KeyValueStore;
+import java.util.List;
+import coterie.replication.api.ListOutcome;
+import coterie.replication.api.ListRequest;
+import coterie.replication.api.Losses;
+import coterie.ring.NodeId;
+import org.junit.jupiter.params.ParameterizedTest;
+import coterie.ring.PartitionId;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.RangeOutcome;
+import coterie.replication.api.RangeRequest;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
+import coterie.ring.RingChange;
+import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.repair.ScrubStatus;
+import coterie.replication.ShardFixture;
+import coterie.storage.ShardTable;
+import coterie.storage.testkit.SimulatedDisk;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
+import org.junit.jupiter.params.provider.ValueSource;
+import coterie.replication.api.WriteOutcome;
+import static coterie.replication.strong.StrongScriptedCluster.TIMEOUT_NANOS;
+import static coterie.replication.strong.StrongScriptedCluster.awaitOutcome;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** Tests that corruption of an only copy is never silent, and how such a loss ends. */
+class LostDataTest {
+    private static final Key KEY = key(0);
+    private static final Content VALUE = new Content("a/b", new byte[1]);
+
+    private final ScriptedCluster cluster = new ScriptedCluster(3, 4);
+    private final PartitionId partition = cluster.membership().ring().partitioner().of(KEY);
+    private final List<String> nodes = ScriptedCluster.primaries(cluster.membership().ring(), KEY, 3).stream().map(NodeId::value).toList();
+    private final String owner = nodes.getFirst();
+
+    private static Key key(int number) {
+        return Key.of("b@", ("c/" + number).getBytes(UTF_8));
+    }
+
+    @BeforeEach
+    void verifyTheNewCluster() {
+        cluster.applyMetadata(new Command.Upgrade(ClusterVersion.LATEST, cluster.membership().epoch()));
+        cluster.advanceMillis(5_000);
+    }
+
+    private <T> T await(Consumer<Consumer<T>> request) {
+        List<T> outcomes = new ArrayList<>();
+        request.accept(outcomes::add);
+        return awaitOutcome(cluster, outcomes);
+    }
+
+    private KeyValueStore store() {
+        return cluster.node(nodes.getLast()).ordinaryKeys();
+    }
+
+    private void put(Key key, Value value, int n, Quorum.Kind kind) {
+        WriteOutcome outcome = await(done -> store().put(new PutRequest(key, value, null, n == 3 ? null : n, null, kind, TIMEOUT_NANOS), done));
+        assertThat(outcome).isInstanceOf(WriteOutcome.Written.class);
+        cluster.advanceMillis(20);
+    }
+
+    private String get(Key key, int n, Quorum.Kind kind) {
+        ReadOutcome outcome = await(done -> store().get(new GetRequest(key, null, n, null, kind, TIMEOUT_NANOS), done));
+        return describe(outcome);
+    }
+
+    private String get(int n) {
+        return get(KEY, n, Quorum.Kind.STRICT);
+    }
+
+    private String range(int n) {
+        RangeOutcome outcome = await(done -> store().range(new RangeRequest("b@", partition, "c/".getBytes(UTF_8), null, null, false, 10, 10_000, n, null, null, TIMEOUT_NANOS), done));
+        return describe(outcome);
+    }
+
+    private static String describe(Object outcome) {
+        return switch (outcome) {
+            case ReadOutcome.Read read -> read.siblings().isAbsent() ? "absent" : "found";
+            case Failure.QuorumNotMet failure when failure.hasLostData() -> "lost";
+            default -> outcome.toString();
+        };
+    }
+
+    private ScrubStatus status() {
+        return cluster.node(owner).repair().scrubStatus();
+    }
+
+    private void loseKey(int n) {
+        put(KEY, VALUE, n, Quorum.Kind.STRICT);
+        nodes.subList(0, n).forEach(node -> cluster.corrupt(node, KEY));
+    }
+
+    private void loseRow(int n, int damagedNodes) throws IOException {
+        put(KEY, VALUE, n, Quorum.Kind.STRICT);
+        put(key(1), VALUE, n, Quorum.Kind.STRICT);
+        byte[] row = KeyCodec.recordKey(partition, KEY);
+        for (String node : nodes.subList(0, damagedNodes)) {
+            cluster.stop(node);
+            cluster.disk(node).loseRow(ShardTable.RECORDS, row);
+            cluster.disk(node).loseRow(ShardTable.LISTING, KeyCodec.listingKeyOf(row));
+            assertThat(cluster.salvage(node).lostRecords()).contains(partition);
+        }
+        nodes.subList(0, damagedNodes).forEach(cluster::start);
+        cluster.advanceMillis(15_000);
+    }
+
+    private void restartOwner() {
+        cluster.crash(owner);
+        cluster.start(owner);
+        cluster.advanceMillis(1_000);
+    }
+
+    private void acceptLoss() {
+        Boolean hadLoss = await(done -> cluster.node(nodes.getLast()).repair().acceptLosses(TIMEOUT_NANOS, done));
+        assertThat(hadLoss).isTrue();
+        assertNoLossRemains();
+    }
+
+    private void assertNoLossRemains() {
+        cluster.advanceMillis(15_000);
+        assertThat(status().lost()).isEqualTo(Losses.NONE);
+        nodes.forEach(node -> assertThat(cluster.engine(node).pendingRepairs()).isEmpty());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void lostKeyFailsItsReadsAndIsNamedUntilTheLossIsAccepted(int n) {
+        loseKey(n);
+
+        assertThat(get(KEY, n, Quorum.Kind.SLOPPY)).isEqualTo("lost");
+        assertThat(get(n)).isEqualTo("lost");
+        assertThat(range(n)).isEqualTo("lost");
+        restartOwner();
+        assertThat(status().lost().keys()).containsExactly(KEY.toString());
+        assertThat(status().unrepaired()).isZero();
+        assertThat(get(key(1), n, Quorum.Kind.STRICT)).isEqualTo("absent");
+        ListOutcome listing = await(done -> store().list(new ListRequest("b@", new byte[0], null, 10, TIMEOUT_NANOS), done));
+        assertThat(((ListOutcome.Listed) listing).keys()).containsExactly(KEY.bytes());
+
+        acceptLoss();
+        assertThat(get(n)).isEqualTo("absent");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SLOPPY, found", "SLOPPY, absent", "STRICT, absent", "SESSION, found"})
+    void writeOrDeleteEndsTheLoss(Quorum.Kind kind, String expected) {
+        nodes.forEach(node -> StrongScriptedCluster.registerDisk(cluster, node));
+        loseKey(3);
+        assertThat(get(KEY, 3, Quorum.Kind.SLOPPY)).isEqualTo("lost");
+        cluster.advanceMillis(2_000);
+
+        put(KEY, expected.equals("found") ? VALUE : Tombstone.TOMBSTONE, 3, kind);
+
+        assertThat(get(3)).isEqualTo(expected);
+        assertNoLossRemains();
+    }
+
+    @Test
+    @Tag("ci")
+    void moreLostKeysThanAreTrackedAllFailAndAreAllAccepted() {
+        List<Key> keys = IntStream.range(0, CorruptKeys.CAPACITY + 50).mapToObj(LostDataTest::key).toList();
+        keys.forEach(key -> cluster.store(owner, key, ShardFixture.siblingsWithCounter(1), 1));
+        cluster.advanceMillis(30_000);
+        keys.forEach(key -> cluster.corrupt(owner, key));
+        assertThat(keys).allMatch(key -> get(key, 1, Quorum.Kind.SLOPPY).equals("lost"));
+        cluster.advanceMillis(30_000);
+        assertThat(status().lost().keys()).hasSize(Losses.MAX_NAMES);
+
+        acceptLoss();
+
+        assertThat(keys).allMatch(key -> cluster.readLocal(owner, key).verified());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void lostRangeFailsTheReadsThatFindNothingUntilTheLossIsAccepted(int n) throws IOException {
+        loseRow(n, n);
+        restartOwner();
+
+        assertThat(status().lost().partitions()).contains(partition.value());
+        assertThat(get(n)).isEqualTo("lost");
+        assertThat(range(n)).isEqualTo("lost");
+        assertThat(get(key(1), n, Quorum.Kind.STRICT)).isEqualTo("found");
+        assertThat(get(key(2), 3, Quorum.Kind.STRICT)).isEqualTo(n == 1 ? "absent" : "lost");
+
+        acceptLoss();
+        assertThat(get(n)).isEqualTo("absent");
+    }
+
+    @Test
+    void oneWholeReplicaRestoresARangeWithoutAnOperator() throws IOException {
+        loseRow(3, 2);
+
+        assertNoLossRemains();
+        assertThat(get(1)).isEqualTo("found");
+    }
+
+    @Test
+    void lostLogEntryWithAnOnlyCopyLeavesALostRange() {
+        SimulatedDisk before = cluster.disk(owner).copy();
+        put(KEY, VALUE, 1, Quorum.Kind.STRICT);
+        cluster.crash(owner);
+        cluster.disk(owner).revertLog(before);
+        cluster.start(owner);
+        cluster.advanceMillis(100);
+
+        assertThat(get(KEY, 1, Quorum.Kind.SLOPPY)).isEqualTo("lost");
+    }
+
+    @Test
+    void ringChangeFindsALostKeyAndWaitsUntilTheLossIsAccepted() {
+        loseKey(1);
+        cluster.beginRingChange(new RingChange.Leave(ScriptedCluster.id(owner), true));
+        cluster.allowTransfers();
+        cluster.advanceMillis(15_000);
+        assertThat(cluster.fetchesLeft()).isPositive();
+        assertThat(status().lost().keys()).containsExactly(KEY.toString());
+
+        acceptLoss();
+
+        assertThat(cluster.fetchesLeft()).isZero();
+    }
+
+    @Test
+    void strongKeyWithoutAnIntactMajorityIsNamedUntilTheLossIsAccepted() {
+        nodes.forEach(node -> StrongScriptedCluster.registerDisk(cluster, node));
+        cluster.advanceMillis(1_000);
+        StrongScriptedCluster.putOrDelete(cluster, owner, "k", "v");
+        nodes.forEach(node -> cluster.corrupt(node, StrongScriptedCluster.key("k")));
+        cluster.node(owner).repair().startScrub(() -> {});
+        cluster.advanceMillis(15_000);
+        assertThat(status().lost().strongKeys()).containsExactly("b/k");
+        assertThat(status().unrepaired()).isZero();
+
+        cluster.applyMetadata(new Command.AcceptLoss(cluster.membership().epoch()));
+
+        assertNoLossRemains();
+    }
+}
