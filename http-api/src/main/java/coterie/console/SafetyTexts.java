@@ -79,10 +79,16 @@ final class SafetyTexts {
     private static Stream<String> describe(MemberFault fault, String name, SafetyReport report) {
         return switch (fault) {
             case CORRUPT_SHARD -> corruptShards(name, report.corruption());
+            case LOST_DATA ->
+                    text(
+                            "%s has lost data to corruption, and 'coterie status' names it. Its"
+                                    + " reads fail, and ring changes cannot move it. Write it again,"
+                                    + " or see 'coterie accept-loss --help'.",
+                            name);
             case CORRUPT_ROWS ->
                     text(
                             "%s has %s. Keep the other replicas running until the repair finishes.",
-                            name, pluralize(report.unrepairedRows(), "corrupt row"));
+                            name, pluralize(report.unrepairedRows() - report.losses(), "corrupt row"));
             case STOPPED_SHARD ->
                     text(
                             "%s has a shard whose disk has failed. Check the disk, then restart it.",

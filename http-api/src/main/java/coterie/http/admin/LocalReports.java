@@ -1,5 +1,6 @@
 package coterie.http.admin;
 
+import coterie.replication.repair.ScrubStatus;
 import coterie.advice.WriteSample;
 import coterie.console.MemberReports;
 import coterie.console.SafetyReport;
@@ -123,6 +124,7 @@ public record LocalReports(
                         .filter(partition -> storage.get(shards.shardOf(partition)).stopped())
                         .map(PartitionId::value)
                         .collect(Collectors.toSet());
+        ScrubStatus scrub = repairStatus.scrub();
         return new SafetyReport(
                 gate.closedReason() == null,
                 storage.stream().anyMatch(StorageStatistics::full),
@@ -137,7 +139,8 @@ public record LocalReports(
                 cluster.clockStatus(),
                 repairRoutes.regions(repairState),
                 status.corruption(),
-                repairStatus.scrub().unrepaired(),
+                scrub.unrepaired() + scrub.lost().count(),
+                scrub.lost().count(),
                 storage.stream()
                         .flatMap(shard -> shard.mapsShortOfIdSpace().stream())
                         .map(Key::bucket)

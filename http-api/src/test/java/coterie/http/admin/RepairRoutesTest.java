@@ -227,4 +227,18 @@ class RepairRoutesTest {
         assertThat(lost.namingOnly("a"::equals).describe())
                 .isEqualTo("a/k, at least 2 unlisted keys, unknown keys of the partitions [7]");
     }
+
+    @Test
+    void lostKeyIsNamedAndAtRiskUntilItIsAcceptedInAClusterWithoutStrongKeys() {
+        Losses lost = new Losses(1, List.of("b/k"), List.of(), List.of());
+        api.repair.scrub = new ScrubStatus(false, 1, 90, 1, 0, 5_000, true, lost);
+        String accept = "/v1/cluster/accept-loss?epoch=" + api.request("GET", "/v1/cluster").json().get("epoch");
+
+        assertThat(api.request("GET", "/v1/node").text()).contains("\"b/k\"");
+        assertThat(api.request("GET", "/v1/cluster/safety").text())
+                .contains("\"at-risk\",\"text\":\"n1 has lost data")
+                .doesNotContain("corrupt row");
+        assertThat(api.request("POST", accept).status()).isEqualTo(202);
+        assertThat(api.request("POST", accept).status()).isEqualTo(409);
+    }
 }

@@ -5,6 +5,7 @@ import coterie.replication.api.Health;
 /** A problem that a member reports about itself. Causes come before their consequences. */
 public enum MemberFault {
     CORRUPT_SHARD,
+    LOST_DATA,
     CORRUPT_ROWS,
     STOPPED_SHARD,
     SICK_DISK,
@@ -21,13 +22,14 @@ public enum MemberFault {
     CLOCK_OFFSET;
 
     Verdict verdict() {
-        return this == LOST_STRONG_KEYS ? Verdict.AT_RISK : Verdict.DEGRADED;
+        return this == LOST_STRONG_KEYS || this == LOST_DATA ? Verdict.AT_RISK : Verdict.DEGRADED;
     }
 
     boolean isIn(MemberSafety report) {
         return switch (this) {
             case CORRUPT_SHARD -> report.hasCorruptShard();
-            case CORRUPT_ROWS -> report.unrepairedRows() > 0;
+            case LOST_DATA -> report.losses() > 0;
+            case CORRUPT_ROWS -> report.unrepairedRows() > report.losses();
             case STOPPED_SHARD ->
                     !report.stoppedPartitions().isEmpty() && !CORRUPT_SHARD.isIn(report);
             case SICK_DISK -> report.health().isDiskFault() && !STOPPED_SHARD.isIn(report);

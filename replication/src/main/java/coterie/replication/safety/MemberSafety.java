@@ -28,7 +28,11 @@ public interface MemberSafety {
 
     boolean hasCorruptShard();
 
+    /** Includes the losses, so that older releases do not call them safe. */
     long unrepairedRows();
+
+    /** The number of lost keys and ranges. */
+    long losses();
 
     long divergedUpdates();
 
