@@ -193,6 +193,14 @@ final class RangeQuorumRead extends Operation<Failure>
         }
     }
 
+    /** A replica always checks for the bucket's n. A lower N also asks about its only copies. */
+    private int replicaCountToVouchFor() {
+        int largest = round.maxReplicaCount();
+        return source.isStrong() || largest > shard().rings().bucketProperties(keys.bucket()).n()
+                ? largest
+                : Math.min(largest, Objects.requireNonNullElse(request.n(), largest));
+    }
+
     private ReadRange request(long id, boolean withValues) {
         return new ReadRange(
                 id,
@@ -203,7 +211,7 @@ final class RangeQuorumRead extends Operation<Failure>
                         withValues,
                         request.limit(),
                         request.maxBytes(),
-                        round.maxReplicaCount(),
+                        replicaCountToVouchFor(),
                         round.quorum().required(),
                         maxRunKeys));
     }
@@ -303,6 +311,10 @@ final class RangeQuorumRead extends Operation<Failure>
     @Override
     public void onRejected(NodeId from, PeerReply.Refused rejection) {
         boolean _ = shard().fetchRingIfNewer(from, rejection);
+        if (rejection.reason() == PeerReply.Reason.DATA_LOST) {
+            finish(round.withState(from, ReplicaState.DATA_LOST).quorumNotMet(Failure.Outcome.NOTHING_DONE));
+            return;
+        }
         switch (rejection.reason()) {
             case OVERLOADED, NOT_READY, OTHER_EPOCH -> {
                 pendingRetries++;

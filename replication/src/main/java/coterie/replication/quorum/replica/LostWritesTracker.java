@@ -235,7 +235,9 @@ public final class LostWritesTracker {
     public void recoverRecord(Key key) {
         boolean _ = track(key);
         if (recoveringKeys.size() < RecordRecovery.MAX_IN_FLIGHT && recoveringKeys.add(key)) {
-            droppedHintRepair.onCorruptRecord(shard.rings().partitionOf(key));
+            if (!isKnownLost(key)) {
+                droppedHintRepair.onCorruptRecord(shard.rings().partitionOf(key));
+            }
             List<NodeId> peers =
                     shard.placement().readReplicas(shard.rings().partitionOf(key)).nodes().stream()
                             .filter(node -> !node.equals(shard.self()))
@@ -274,6 +276,11 @@ public final class LostWritesTracker {
             recoverRecord(key);
         }
         return wasLost;
+    }
+
+    /** Whether a recovery has found nothing on any replica. */
+    public boolean isKnownLost(Key key) {
+        return lostKeys.isConfirmed(key);
     }
 
     public LostRanges lostRanges() {

@@ -148,7 +148,8 @@ final class Handover {
             if (entry.lookup() instanceof RecordLookup.Found(StoredRecord record)
                     && record.replicaCount() <= position) {
                 if (shouldDrop && !record.verified()) {
-                    hasUnverifiedRecords = true;
+                    // A lost key stays, but has no value that could return after a purge.
+                    hasUnverifiedRecords |= !(entry.lookup().isLost() && lostWritesTracker.isKnownLost(entry.key()));
                     lostWritesTracker.recoverRecord(entry.key());
                 } else {
                     surplus.add(new PageHandover.SurplusRecord(entry.key(), record));
