@@ -72,6 +72,7 @@ final class ConvergenceChecker {
     }
 
     private void runRound(Runnable next) {
+        cluster.acceptReportedLosses();
         cluster.processes()
                 .forEach(process ->
                         process.runIfAlive(() -> process.node().repair().startRound(_ -> {})));

@@ -86,6 +86,7 @@ final class HealingPhase {
      * Waits until the current ring change has finished and former replicas have dropped their data.
      */
     private void awaitRingChange(long deadlineNanos) {
+        cluster.acceptReportedLosses();
         Membership membership = cluster.metadataChecker().latestMetadata().membership();
         boolean isFinished =
                 !cluster.hasPendingRingChanges() && membership.pendingDrops().isEmpty();
@@ -222,6 +223,7 @@ final class HealingPhase {
     }
 
     private void compareReplicas(Key key, boolean readSucceeded, int attempt) {
+        cluster.acceptReportedLosses();
         Siblings common = readSucceeded ? commonSiblings(key) : null;
         if (common == null && attempt < MAX_ATTEMPTS) {
             checkKey(key, attempt + 1);

@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import coterie.replication.NodeRepair;
 import coterie.consensus.Snapshot;
 import coterie.replication.membership.BootstrapSnapshot;
 import coterie.replication.membership.metadata.ClusterMetadata;
@@ -473,5 +474,18 @@ final class SimulatedCluster {
 
     SimulatedLogProtocol logProtocol() {
         return logProtocol;
+    }
+
+    /**
+     * Acts as the operator. A corrupt record looks lost once the other replicas have purged the
+     * key. If it did hold the only copy of a write, the final checks still fail.
+     */
+    void acceptReportedLosses() {
+        for (SimulatedProcess process : processes()) {
+            NodeRepair repair = process.node().repair();
+            if (repair.scrubStatus().lost().count() > 0) {
+                process.runIfAlive(() -> repair.acceptLosses(5_000 * Scenario.MILLIS, _ -> {}));
+            }
+        }
     }
 }
