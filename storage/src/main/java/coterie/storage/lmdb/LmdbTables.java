@@ -76,6 +76,7 @@ final class LmdbTables implements SortedTables {
     private boolean isClosed;
     private int activeBackups;
     private boolean validatesWrites;
+    private @Nullable WriteValidator writeValidator;
 
     /** Is notified of commits. Its methods are called with the tables' monitor held. */
     interface Observer {
@@ -218,7 +219,7 @@ final class LmdbTables implements SortedTables {
     }
 
     /**
-     * Makes each write validate its pages first, which is slow. A write to an invalid page may
+     * Makes each write validate its pages first. A write to an invalid page may
      * crash the process only later, at another position, and the replay of the log would repeat it.
      */
     synchronized void setValidatesWrites(boolean validates) {
@@ -295,6 +296,7 @@ final class LmdbTables implements SortedTables {
     synchronized void write(Consumer<WriteTransaction> changes) throws IOException {
         while (true) {
             try (Txn<ByteBuffer> transaction = env.txnWrite()) {
+                writeValidator = validatesWrites ? new WriteValidator(file) : null;
                 changes.accept(new WriteTransaction(transaction));
                 transaction.commit();
                 return;
@@ -349,8 +351,8 @@ final class LmdbTables implements SortedTables {
     }
 
     private ByteBuffer toKeyBuffer(ShardTable table, byte[] key) {
-        if (validatesWrites) {
-            var _ = new PageValidator(file).check(table, key, 0, 0);
+        if (writeValidator != null) {
+            writeValidator.check(table, key);
         }
         writeTrace.record(table, keyBuffer.clear().put(key).flip());
         return keyBuffer;
