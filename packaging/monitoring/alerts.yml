@@ -76,18 +76,18 @@ groups:
         expr: coterie_storage_stopped_shards > 0 unless coterie_storage_corrupt_shards > 0
         labels: {severity: page}
         annotations:
-          summary: "The disk of {{ $labels.instance }} has failed. Check it, then restart the node."
+          summary: "The disk of {{ $labels.instance }} has failed. Check it and the log. The shard is reopened once the disk works."
       - alert: CoterieShardCorrupt
         expr: coterie_storage_corrupt_shards > 0
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} cannot refill a corrupt shard yet. 'coterie status' names the cause, and the members that it waits for."
+          summary: "{{ $labels.instance }} has not salvaged a corrupt shard yet. 'coterie status' names the cause, and any space that it needs."
       - alert: CoterieShardSetAside
         expr: coterie_storage_set_aside_shards > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has replaced a corrupt shard. Check its disk, and delete its corrupt-shard-* directories once the cluster is safe."
+          summary: "{{ $labels.instance }} has salvaged a corrupt shard. Check its disk. Move its corrupt-shard-* directories elsewhere, or delete them if the cluster is safe and you miss no data."
       - alert: CoterieRowsUnrepaired
         expr: coterie_storage_unrepaired_rows > 0
         for: 15m

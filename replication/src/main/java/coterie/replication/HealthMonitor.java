@@ -134,7 +134,7 @@ final class HealthMonitor {
         if (lifecycle == Health.STOPPING) {
             return lifecycle;
         }
-        // A corrupt shard is refilled instead, for which its peers must keep talking to it.
+        // A corrupt shard says nothing about the others, which peers should keep using.
         boolean hasFailedShard =
                 shards.stream()
                         .map(each -> each.context().engine())

@@ -1,5 +1,6 @@
 package coterie.server;
 
+import coterie.storage.lmdb.ShardRecovery;
 import coterie.config.FileProblem;
 import coterie.config.NodeIdentity;
 import coterie.config.Settings;
@@ -86,11 +87,15 @@ final class LmdbStorage implements Storage {
     }
 
     static StartException startFailure(NodeIdentity identity, IOException e) {
+        return startFailure(identity.dataDirectory(), e);
+    }
+
+    private static StartException startFailure(Path path, IOException e) {
         return e instanceof DirectoryRejectedException
                 ? new StartException(String.valueOf(e.getMessage()), e)
                 : new StartException(
                         "data directory "
-                                + identity.dataDirectory()
+                                + path
                                 + " cannot be used: "
                                 + FileProblem.reason(e),
                         e);
@@ -116,12 +121,7 @@ final class LmdbStorage implements Storage {
         try {
             return directory.fileIdentity();
         } catch (IOException e) {
-            throw new StartException(
-                    "data directory "
-                            + directory.path()
-                            + " cannot be used: "
-                            + FileProblem.reason(e),
-                    e);
+            throw startFailure(directory.path(), e);
         }
     }
 
@@ -131,17 +131,17 @@ final class LmdbStorage implements Storage {
     }
 
     @Override
-    public StorageEngine openShard(int shard, Mailbox mailbox) {
+    public StorageEngine openShard(int shard, Mailbox mailbox) throws StartException {
         try {
             return directory.openShard(shard, partitioner, mailbox);
         } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            throw startFailure(directory.path(), e);
         }
     }
 
     @Override
-    public Path setAside(int shard) throws IOException {
-        return directory.setAside(shard);
+    public ShardRecovery recovery(int shard) {
+        return directory.recovery(shard);
     }
 
     @Override

@@ -68,7 +68,7 @@ final class Readiness {
      * @param runningMembers members that are known to be running
      * @return false if the node turned out not to be a member
      */
-    boolean await(Set<NodeId> runningMembers, BooleanSupplier isDelayedByCorruption)
+    boolean await(Set<NodeId> runningMembers, BooleanSupplier isRecovering)
             throws InterruptedException {
         long startedNanos = System.nanoTime();
         while (!gate.isOpen() && !gate.isPermanentlyClosed()) {
@@ -82,8 +82,8 @@ final class Readiness {
                     removalWatcher.onDuplicateProcess(
                             rejectingPeer.id(), rejectingPeer.rejectionDetail());
                 }
-            } else if (isDelayedByCorruption.getAsBoolean()) {
-                gate.updateClosedReason("the node is starting, and has a corrupt shard");
+            } else if (isRecovering.getAsBoolean()) {
+                gate.updateClosedReason("the node is starting, and is recovering a shard");
             } else if (waitedNanos >= progress(peers, runningMembers).timeout().toNanos()) {
                 gate.open();
                 break;

@@ -22,7 +22,7 @@ public record RemovalNotice(Kind kind, String message) {
          * Another process runs with this node's id, possibly because the data directory was copied.
          */
         DUPLICATE_PROCESS,
-        /** A shard is corrupt, and the node cannot refill it without an operator. */
-        CORRUPT_SHARD
+        /** The node could not close its storage in order to use a recovered shard. */
+        RESTART_FAILED
     }
 }

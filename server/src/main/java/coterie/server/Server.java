@@ -76,7 +76,7 @@ public final class Server {
     private final ReadinessGate gate = new ReadinessGate("the node is starting");
     private final Readiness readiness;
     private final Timeline timeline;
-    private final CorruptionWatcher corruptionWatcher;
+    private final ShardWatcher shardWatcher;
     private final boolean isFirstStart;
     private final boolean holdsUpgrade;
     private final NodeSecurity security;
@@ -137,8 +137,7 @@ public final class Server {
         this.diskRegistry = metadataService.diskRegistry(settings.strongReplicaCount());
         this.joinHandler = new JoinHandler(clusterId, node, node, metadataService::readSnapshot);
         this.removalWatcher = createRemovalWatcher(shards.getFirst(), storage, bootstrap, host);
-        this.corruptionWatcher =
-                new CorruptionWatcher(node, stores, gate, identity.dataDirectory());
+        this.shardWatcher = new ShardWatcher(node, stores, gate);
         this.readiness =
                 new Readiness(node, transport, gate, removalWatcher, bootstrap.isBootstrapping());
         this.gcMetrics = NodeMetrics.registerJvm(registry);
@@ -378,7 +377,7 @@ public final class Server {
 
     /** Like {@link #awaitReady()}, but never treats the given running members as absent. */
     boolean awaitReady(Set<NodeId> running) throws InterruptedException {
-        boolean isReady = readiness.await(running, corruptionWatcher::delaysReadiness);
+        boolean isReady = readiness.await(running, shardWatcher::delaysReadiness);
         if (isReady) {
             timeline.onReady();
         }
@@ -390,8 +389,8 @@ public final class Server {
         transport.simulate(network);
     }
 
-    CorruptionWatcher corruptionWatcher() {
-        return corruptionWatcher;
+    ShardWatcher shardWatcher() {
+        return shardWatcher;
     }
 
     Node node() {
@@ -429,11 +428,6 @@ public final class Server {
      * @return whether the storage was closed cleanly
      */
     public boolean stop() throws InterruptedException {
-        return stop(List.of());
-    }
-
-    /** Like {@link #stop()}, but the given shards are empty at the next start. */
-    boolean stop(List<Integer> shardsToSetAside) throws InterruptedException {
         timeline.onStopping();
         CountDownLatch drained = new CountDownLatch(1);
         node.beginStop(drained::countDown);
@@ -446,7 +440,7 @@ public final class Server {
         LifecycleSteps.awaitQuietly(transport.close());
         abandonStateFiles();
         try {
-            boolean isClean = stores.close(LifecycleSteps.TIMEOUT, shardsToSetAside);
+            boolean isClean = shardWatcher.stop() && stores.close(LifecycleSteps.TIMEOUT);
             timeline.onStopped(isClean);
             return isClean;
         } finally {
@@ -462,6 +456,7 @@ public final class Server {
         http.abort();
         Future<Void> aborted = transport.abort();
         abandonStateFiles();
+        boolean _ = shardWatcher.stop();
         stores.abandon();
         LifecycleSteps.awaitQuietly(aborted);
         stopThreads();

@@ -1,15 +1,16 @@
 package coterie.server;
 
+import coterie.storage.lmdb.DataDirectory;
+import java.util.stream.IntStream;
+import coterie.storage.lmdb.ShardRecovery;
 import coterie.http.admin.NodeStatus;
 import coterie.http.document.CorruptionDocument;
 import coterie.replication.transport.ShardLoop;
 import coterie.storage.CompactionStatus;
-import coterie.storage.ShardCorruption;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;
 import java.io.File;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,16 +22,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The open storage engines of a node's shards. Each engine is confined to its shard's event loop.
  */
 final class ShardStores implements NodeStatus {
-
-    private static final Logger LOG = LoggerFactory.getLogger(ShardStores.class);
-    private static final String SET_ASIDE_PREFIX = "corrupt-shard-";
 
     private final List<ShardLoop> loops;
     private final List<StorageEngine> engines = new ArrayList<>();
@@ -39,9 +35,8 @@ final class ShardStores implements NodeStatus {
     private final String version;
     private final long startedNanos = System.nanoTime();
     private volatile List<String> setAside = List.of();
-    private volatile List<String> awaitedPeers = List.of();
 
-    ShardStores(Storage storage, Path directory, List<ShardLoop> loops, String version) {
+    ShardStores(Storage storage, Path directory, List<ShardLoop> loops, String version) throws StartException {
         this.directory = directory;
         this.storage = storage;
         this.loops = loops;
@@ -54,6 +49,10 @@ final class ShardStores implements NodeStatus {
 
     List<StorageEngine> engines() {
         return engines;
+    }
+
+    List<ShardRecovery> recoveries() {
+        return IntStream.range(0, engines.size()).mapToObj(storage::recovery).toList();
     }
 
     List<Long> incarnations() {
@@ -91,31 +90,22 @@ final class ShardStores implements NodeStatus {
     public CorruptionDocument corruption() {
         List<CorruptionDocument.Shard> corrupt = new ArrayList<>();
         for (int shard = 0; shard < engines.size(); shard++) {
-            ShardCorruption found = engines.get(shard).corruption();
-            if (found != null) {
+            String problem = storage.recovery(shard).problem();
+            if (problem != null) {
                 corrupt.add(
                         new CorruptionDocument.Shard(
-                                shard, "shard-" + shard + "/data.mdb", found.problem()));
+                                shard, "shard-" + shard + "/data.mdb", problem));
             }
         }
-        return new CorruptionDocument(corrupt, awaitedPeers, setAside);
-    }
-
-    void setAwaitedPeers(List<String> peers) {
-        awaitedPeers = peers;
+        return new CorruptionDocument(corrupt, List.of(), setAside);
     }
 
     /** Lists the set-aside directories, which an operator may delete at any time. Blocks. */
     void refreshSetAside() {
-        String[] names = directory.toFile().list((_, name) -> name.startsWith(SET_ASIDE_PREFIX));
+        String[] names = directory.toFile().list((_, name) -> name.startsWith(DataDirectory.CORRUPT_SHARD_PREFIX));
         if (names != null) {
             setAside = Stream.of(names).sorted().toList();
         }
-    }
-
-    int setAsideCopies(int shard) {
-        String prefix = SET_ASIDE_PREFIX + shard + "-";
-        return (int) setAside.stream().filter(name -> name.startsWith(prefix)).count();
     }
 
     @Override
@@ -149,7 +139,7 @@ final class ShardStores implements NodeStatus {
      * Closes every engine and unlocks the directory. Returns false, and keeps the lock, on a
      * timeout.
      */
-    boolean close(Duration timeout, List<Integer> shardsToSetAside) throws InterruptedException {
+    boolean close(Duration timeout) throws InterruptedException {
         CountDownLatch closed = new CountDownLatch(engines.size());
         for (int i = 0; i < engines.size(); i++) {
             StorageEngine engine = engines.get(i);
@@ -157,16 +147,7 @@ final class ShardStores implements NodeStatus {
         }
         boolean allClosed = closed.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
         if (allClosed) {
-            try {
-                for (int shard : shardsToSetAside) {
-                    Path kept = storage.setAside(shard);
-                    LOG.warn("the files of the corrupt shard {} are kept in {}", shard, kept);
-                }
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            } finally {
-                storage.unlock();
-            }
+            storage.unlock();
         }
         return allClosed;
     }

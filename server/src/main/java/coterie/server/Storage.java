@@ -1,12 +1,12 @@
 package coterie.server;
 
+import coterie.storage.lmdb.ShardRecovery;
 import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
 import coterie.storage.lmdb.Compactor;
 import coterie.storage.lmdb.DirectorySnapshot;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.SortedSet;
 
 /** A node's open data directory. */
@@ -51,10 +51,10 @@ interface Storage {
     int createdByRelease();
 
     /** Opens a shard. Its engine calls back on the mailbox. */
-    StorageEngine openShard(int shard, Mailbox mailbox);
+    StorageEngine openShard(int shard, Mailbox mailbox) throws StartException;
 
-    /** Renames the directory of a closed shard, so that it is empty at the next start. */
-    Path setAside(int shard) throws IOException;
+    /** Recovers an opened shard if it stops. */
+    ShardRecovery recovery(int shard);
 
     /** Unlocks the directory. All engines must be closed first. */
     void unlock();

@@ -1,11 +1,12 @@
 package coterie.server;
 
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
 import coterie.config.NodeIdentity;
 import coterie.config.Settings;
 import coterie.replication.transport.SimulatedNetwork;
 import coterie.ring.NodeId;
 import coterie.telemetry.Logging;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
@@ -13,9 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a node, and restarts it within the process to replace a corrupt shard with an empty one. The
- * new {@link Server} recovers as after a lost disk, so no component has to cope with storage that
- * changes beneath it. Thread-safe.
+ * Runs a node, and restarts it within the process once a stopped shard has been recovered, so
+ * that no component has to cope with storage that changes beneath it. Thread-safe.
  */
 public final class Supervisor {
 
@@ -23,12 +23,17 @@ public final class Supervisor {
     private static final ThreadFactory THREADS =
             Thread.ofPlatform().daemon().name("supervisor").factory();
 
+    // A fault that returns after each recovery must not keep interrupting the other shards.
+    private static final Duration MIN_RESTART_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration MAX_RESTART_INTERVAL = Duration.ofHours(1);
+
     private final NodeIdentity identity;
     private final Settings settings;
     private final HostContext host;
     private SimulatedNetwork network;
     private volatile Server server;
     private boolean isRunning = true;
+    private boolean isRestarting;
     private @Nullable StartException failure;
 
     private Supervisor(
@@ -41,7 +46,7 @@ public final class Supervisor {
         this.server = Server.start(identity, settings, host, network);
     }
 
-    /** Starts a node. If a corrupt shard stops it, {@link HostContext#onRemoval} is called. */
+    /** Starts a node. If it cannot be restarted, {@link HostContext#onRemoval} is called. */
     public static Supervisor start(NodeIdentity identity, Settings settings, HostContext host)
             throws StartException {
         return start(identity, settings, host, SimulatedNetwork.NONE);
@@ -64,16 +69,23 @@ public final class Supervisor {
 
     private void supervise() {
         try {
-            try {
-                while (restartWithout(server.corruptionWatcher().awaitShardsToSetAside())) {
-                    THREADS.newThread(this::becomeReady).start();
-                }
-            } catch (StartException e) {
-                stopUnlessStopped(e);
+            Duration interval = Duration.ZERO;
+            long startedNanos = System.nanoTime();
+            while (server.shardWatcher().awaitRecovery(interval) && restart()) {
+                THREADS.newThread(this::becomeReady).start();
+                interval = nextRestartInterval(interval, Duration.ofNanos(System.nanoTime() - startedNanos));
+                startedNanos = System.nanoTime();
             }
-        } catch (InterruptedException | RuntimeException e) {
+        } catch (InterruptedException | ExecutionException | RuntimeException e) {
             reportUnlessStopped(e);
         }
+    }
+
+    /** Grows with each restart, unless the node has run for long without needing one. */
+    static Duration nextRestartInterval(Duration interval, Duration uptime) {
+        return uptime.minus(interval).compareTo(MAX_RESTART_INTERVAL) > 0
+                ? MIN_RESTART_INTERVAL
+                : Duration.ofSeconds(Math.clamp(4 * interval.toSeconds(), MIN_RESTART_INTERVAL.toSeconds(), MAX_RESTART_INTERVAL.toSeconds()));
     }
 
     private void becomeReady() {
@@ -85,36 +97,46 @@ public final class Supervisor {
     }
 
     /** Returns whether a new server is running. */
-    private synchronized boolean restartWithout(List<Integer> shards) throws InterruptedException {
-        if (!isRunning || shards.isEmpty()) {
+    private synchronized boolean restart() throws InterruptedException {
+        if (!isRunning) {
             return false;
         }
-        LOG.warn("{} restarts to refill the corrupt shards {}", identity.id(), shards);
+        LOG.warn("{} restarts to use its recovered shards", identity.id());
         isRunning = false;
         try {
-            if (!server.stop(shards)) {
+            if (!server.stop()) {
                 throw new StartException("its storage did not close in time");
             }
-            server = Server.start(identity, settings, host, network);
-            isRunning = true;
+            isRestarting = true;
+            while (isRestarting && !tryStart()) {
+                wait(MIN_RESTART_INTERVAL.toMillis());
+            }
         } catch (StartException | RuntimeException e) {
             fail(
                     new StartException(
-                            "cannot replace the corrupt shards %s in %s: %s. Check the disk, and start again."
-                                    .formatted(shards, identity.dataDirectory(), e.getMessage()),
+                            "cannot reopen %s: %s. Check the disk, and start again."
+                                    .formatted(identity.dataDirectory(), e.getMessage()),
                             e));
+        } finally {
+            endRestart();
         }
         return isRunning;
     }
 
-    private synchronized void stopUnlessStopped(StartException cause) throws InterruptedException {
-        if (isRunning) {
-            try {
-                stop();
-            } finally {
-                fail(cause);
-            }
+    /** The same settings have worked before, so a failure is likely to pass. */
+    private boolean tryStart() {
+        try {
+            server = Server.start(identity, settings, host, network);
+            isRunning = true;
+        } catch (StartException | RuntimeException e) {
+            LOG.error("{} cannot restart yet, and tries again: {}", identity.id(), e.getMessage());
         }
+        return isRunning;
+    }
+
+    private synchronized void endRestart() {
+        isRestarting = false;
+        notifyAll();
     }
 
     /** A stopped server rejects the watcher's requests, which is no error. */
@@ -129,7 +151,7 @@ public final class Supervisor {
         host.onRemoval()
                 .accept(
                         new RemovalNotice(
-                                RemovalNotice.Kind.CORRUPT_SHARD,
+                                RemovalNotice.Kind.RESTART_FAILED,
                                 String.valueOf(cause.getMessage())));
     }
 
@@ -140,8 +162,10 @@ public final class Supervisor {
 
     boolean awaitReady(Set<NodeId> running) throws InterruptedException {
         for (Server awaited = server; !awaited.awaitReady(running); awaited = server) {
-            // A restart holds the lock until the new server exists.
             synchronized (this) {
+                while (isRestarting) {
+                    wait();
+                }
                 if (awaited.equals(server)) {
                     return false;
                 }
@@ -150,7 +174,7 @@ public final class Supervisor {
         return true;
     }
 
-    /** Throws the reason if a corrupt shard has stopped the node. */
+    /** Throws the reason if the node could not be restarted. */
     synchronized void throwIfFailed() throws StartException {
         if (failure != null) {
             throw failure;
@@ -171,6 +195,7 @@ public final class Supervisor {
 
     /** See {@link Server#stop()}. */
     public synchronized void stop() throws InterruptedException {
+        endRestart();
         if (isRunning) {
             isRunning = false;
             server.stop();
@@ -178,6 +203,7 @@ public final class Supervisor {
     }
 
     synchronized void kill() {
+        endRestart();
         if (isRunning) {
             isRunning = false;
             server.kill();

@@ -154,7 +154,7 @@ public final class DevCommand implements Subcommand {
     private static HostContext host(CompletableFuture<String> corruption) throws IOException {
         return NodeRuntime.hostContext()
                 .with(notice -> {
-                    if (notice.kind() == RemovalNotice.Kind.CORRUPT_SHARD) {
+                    if (notice.kind() == RemovalNotice.Kind.RESTART_FAILED) {
                         corruption.complete(notice.message());
                     }
                 });

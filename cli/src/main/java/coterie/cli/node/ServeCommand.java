@@ -78,7 +78,7 @@ public final class ServeCommand implements Subcommand {
                 switch (notice.kind()) {
                     case LEFT_GRACEFULLY -> ExitStatus.SUCCESS;
                     case REMOVED -> ExitStatus.REMOVED_FROM_CLUSTER;
-                    case BOOTSTRAPPED_AGAIN, DUPLICATE_PROCESS, CORRUPT_SHARD -> ExitStatus.FAILED;
+                    case BOOTSTRAPPED_AGAIN, DUPLICATE_PROCESS, RESTART_FAILED -> ExitStatus.FAILED;
                 });
         shutdown.requestAfter(() -> announce(notice));
     }

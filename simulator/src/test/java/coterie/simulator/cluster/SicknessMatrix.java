@@ -241,7 +241,7 @@ final class SicknessMatrix implements Interceptor {
                     process.shards()
                             .get(shard)
                             .engine()
-                            .stopAsCorrupt(new CorruptShardException("a page is corrupt"), false);
+                            .stopAsCorrupt(new CorruptShardException("a page is corrupt"));
                 }
             }
             case OVERLOADED -> addRecordMemory(process.node(), 1);

@@ -1,5 +1,6 @@
 package coterie.storage.core;
 
+import java.io.IOException;
 import coterie.storage.ShardTable;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,11 @@ public final class CorruptShardException extends RuntimeException {
 
     static CorruptShardException wrongKeys(ShardTable table) {
         return new CorruptShardException(table, "lacks a row, or has one that was not stored");
+    }
+
+    /** Whether the disk failed to read the tables, which may pass. */
+    public boolean isReadError() {
+        return getCause() instanceof CorruptShardException cause ? cause.isReadError() : getCause() instanceof IOException;
     }
 
     /** Returns the corruption that caused an error, or null. */

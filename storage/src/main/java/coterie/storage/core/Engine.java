@@ -216,13 +216,11 @@ public final class Engine implements StorageEngine {
         CorruptShardException corruption = tables.fatalCorruption();
         return corruption == null
                 ? null
-                : new ShardCorruption(
-                        String.valueOf(corruption.getMessage()), log.hasSingleCopyRecords());
+                : new ShardCorruption(String.valueOf(corruption.getMessage()), corruption.isReadError());
     }
 
     /** Makes an empty shard stand for one that cannot be opened. Thread-safe. */
-    public void stopAsCorrupt(CorruptShardException corruption, boolean mayHoldOnlyCopy) {
-        log.setHasSingleCopyRecords(mayHoldOnlyCopy);
+    public void stopAsCorrupt(CorruptShardException corruption) {
         tables.reportFatalCorruption(corruption);
     }
 

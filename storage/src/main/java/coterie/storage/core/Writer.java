@@ -400,7 +400,7 @@ public final class Writer {
                         System.Logger.Level.ERROR,
                         "the shard has stopped and accepts no more requests; "
                                 + (corruption == null
-                                        ? "check its disk, then restart the node"
+                                        ? "it is reopened once its disk works"
                                         : "its data file is corrupt: " + corruption.getMessage())
                                 + (buffers.unsyncedBatch().isEmpty() || !isAsync()
                                         ? ""

@@ -78,6 +78,18 @@ final class AccessTrace implements AutoCloseable {
         return failedStarts;
     }
 
+    /** A start that reports an I/O error has not crashed, and does not count. */
+    void cancelStart(int failedStarts) {
+        bytes.put(0, (byte) failedStarts);
+    }
+
+    /** Whether the next start checks the whole shard. */
+    static boolean isSuspect(Path directory) {
+        try (AccessTrace trace = new AccessTrace(directory)) {
+            return Byte.toUnsignedInt(trace.bytes.get(0)) >= MAX_FAILED_STARTS;
+        }
+    }
+
     void onStarted() {
         bytes.put(0, (byte) 0);
     }

@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import java.util.stream.LongStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.function.BiConsumer;
@@ -34,9 +35,16 @@ final class DamagedFile implements DamagedTables {
     private final FileChannel file;
     private final long fileBytes;
     private final int pageBytes;
+    private final long lastCommit;
+    private final boolean skipsBadSectors;
+    private final Set<Long> unreadableOffsets = new HashSet<>();
     private final Map<String, ByteBuffer> trees = new HashMap<>();
 
-    DamagedFile(FileChannel file) throws IOException {
+    /**
+     * @param skipsBadSectors if not, a read error is thrown
+     */
+    DamagedFile(FileChannel file, boolean skipsBadSectors) throws IOException {
+        this.skipsBadSectors = skipsBadSectors;
         this.file = file;
         this.fileBytes = file.size();
         this.pageBytes = findPageBytes();
@@ -45,9 +53,30 @@ final class DamagedFile implements DamagedTables {
         // A meta page's own number may be the corrupt part, so the shard's state can overrule it.
 long older = useCommitOf(metas.getFirst());
 long newer = useCommitOf(metas.getLast());
-if (trees.isEmpty() || (newer >= 0 && newer < older)) {
-long _ = useCommitOf(metas.getFirst());
-}
+this.lastCommit = trees.isEmpty() || (newer >= 0 && newer < older) ? useCommitOf(metas.getFirst()) : newer;
+    }
+
+    boolean isOfOlderReleaseAndBefore(long commit) {
+        return !trees.containsKey(ShardTable.CHECKSUMS.tableName()) && lastCommit >= 0 && lastCommit < commit;
+    }
+
+    /** Fails unless all that was skipped is still unreadable, while other sectors are readable. */
+    void requireOnlyBadSectorsSkipped() throws IOException {
+        if (unreadableOffsets.isEmpty()) {
+            return;
+        }
+        if (unreadableOffsets.stream().anyMatch(this::isReadable)
+                || LongStream.range(0, fileBytes / pageBytes).noneMatch(page -> isReadable(page * pageBytes))) {
+            throw new IOException("the disk fails to read it");
+        }
+    }
+
+    private boolean isReadable(long offset) {
+        try {
+            return file.read(ByteBuffer.allocate(1), offset) > 0;
+        } catch (IOException _) {
+            return false;
+        }
     }
 
     /** The second meta page begins with its number. */
@@ -173,8 +202,12 @@ long _ = useCommitOf(metas.getFirst());
             }
         } catch (ClosedChannelException e) {
             throw new UncheckedIOException(e); // an interrupt says nothing about the disk
-        } catch (IOException _) {
+        } catch (IOException e) {
+            if (!skipsBadSectors) {
+                throw new UncheckedIOException(e);
+            }
             // A bad sector costs the rows in it.
+            unreadableOffsets.add(offset + bytes.position());
         }
         return bytes.clear();
     }

@@ -1,5 +1,10 @@
 package coterie.storage.lmdb;
 
+import java.nio.file.AccessDeniedException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.io.UncheckedIOException;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -10,12 +15,10 @@ import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.Engine;
 import coterie.storage.core.Salvage;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.log.LogMark;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.SortedSet;
@@ -33,9 +36,10 @@ import java.util.random.RandomGenerator;
  */
 public final class DataDirectory implements AutoCloseable {
 
-    /** Begins the name of a shard's directory that was {@linkplain #setAside set aside}. */
+    /** Begins the name of a directory that keeps the old file of a salvaged shard. */
     public static final String CORRUPT_SHARD_PREFIX = "corrupt-shard-";
 
+    private static final System.Logger LOG = System.getLogger(DataDirectory.class.getName());
     private static final String PLACEHOLDER_PREFIX = "placeholder-";
 
     static final String SHARD_PREFIX = "shard-";
@@ -59,6 +63,9 @@ public final class DataDirectory implements AutoCloseable {
     private final Semaphore writerPermits;
     private final List<LmdbShard> shards = new CopyOnWriteArrayList<>();
     private final Compactor compactor = new Compactor(shards);
+
+    /** The recovery of each open shard, by index. */
+    private final Map<Integer, ShardRecovery> recoveries = new ConcurrentHashMap<>();
 
     DataDirectory(
             Path path,
@@ -198,6 +205,7 @@ public final class DataDirectory implements AutoCloseable {
     public SortedSet<String> buckets(boolean strongKeys) throws IOException {
         SortedSet<String> buckets = new TreeSet<>();
         for (LmdbShard shard : List.copyOf(shards)) {
+            shard.requireIntact();
             buckets.addAll(shard.engine().buckets(strongKeys));
         }
         return buckets;
@@ -218,14 +226,13 @@ public final class DataDirectory implements AutoCloseable {
 
     /**
      * Opens a shard, and starts its threads. A shard is opened once, and closed through its engine.
-     * If it is beyond repair, the engine is empty, has stopped, and reports the {@linkplain
-     * Engine#corruption corruption}. The node can then still ask its peers whether they have the
-     * data.
+     * If it is corrupt, needs a long check or meets an I/O error, the engine is an empty placeholder
+     * that has stopped. The node can then run during the {@link #recovery}.
      *
      * @param shard the zero-based shard index
      * @param partitioner the cluster's partitioner
      * @param mailbox runs all of the shard's callbacks
-     * @throws DirectoryRejectedException if LMDB cannot open the shard's files
+     * @throws DirectoryRejectedException if the shard's files are of different versions
      */
     public Engine openShard(int shard, Partitioner partitioner, Mailbox mailbox)
             throws IOException {
@@ -239,23 +246,47 @@ public final class DataDirectory implements AutoCloseable {
         Path directory = path.resolve(SHARD_PREFIX + shard);
         Path placeholder = path.resolve(PLACEHOLDER_PREFIX + shard);
         NativeCode.deleteRecursively(placeholder);
+        ShardRecovery recovery = new ShardRecovery(directory, () -> openShard(directory, partitioner, Runnable::run, perShardSettings()), (expiry, skipsBadSectors) -> salvage(shard, partitioner, expiry, skipsBadSectors));
         LmdbShard opened;
         try {
+            if (label.format() < DirectoryLabel.FORMAT_WITH_CHECKSUMS) {
+                StartupCheck.rejectLeftoverMark(directory);
+            }
+            recovery.deferLongCheck();
             opened = openShard(directory, partitioner, mailbox, perShardSettings());
             enableFormat(opened.engine());
-        } catch (CorruptShardException e) {
-            LogMark mark = LogMark.decode(new MarkFile(directory).read());
-            opened =
-                    openShard(
-                            placeholder.resolve(directory.getFileName()),
-                            partitioner,
-                            mailbox,
-                            perShardSettings().withReserveBytes(0));
-            opened.engine().stopAsCorrupt(e, mark != null && mark.hasSingleCopyRecords());
+        } catch (DirectoryRejectedException e) {
+            throw e;
+        } catch (AccessDeniedException e) {
+            throw new IOException(StorageErrors.explain(e), e);
+        } catch (CorruptShardException | IOException | UncheckedIOException e) {
+            opened = openPlaceholder(directory, placeholder, partitioner, mailbox, e);
         }
-        DurableFile.syncDirectory(path);
         shards.add(opened);
+        recovery.watch(opened);
+        recoveries.put(shard, recovery);
+        DurableFile.syncDirectory(path);
         return opened.engine();
+    }
+
+    private LmdbShard openPlaceholder(Path directory, Path parent, Partitioner partitioner, Mailbox mailbox, Exception cause) throws IOException {
+        try {
+            if (Files.getFileStore(path).getUsableSpace() < settings.reserveBytes()) {
+                Files.deleteIfExists(directory.resolve(DirectorySpace.FILE_NAME));
+            }
+            LmdbShard placeholder = openShard(parent.resolve(directory.getFileName()), partitioner, mailbox, perShardSettings().withReserveBytes(0));
+            placeholder.close();
+            placeholder.engine().writer().stop(cause);
+            return placeholder;
+        } catch (IOException | UncheckedIOException e) {
+            e.addSuppressed(cause);
+            throw new IOException(StorageErrors.explain(e), e);
+        }
+    }
+
+    /** Recovers a shard that was opened, if it stops. Callable from any thread. */
+    public ShardRecovery recovery(int shard) {
+        return Objects.requireNonNull(recoveries.get(shard));
     }
 
     private LmdbShard openShard(
@@ -272,29 +303,17 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Renames the directory of a closed shard, so that the shard next starts empty. Returns the new
-     * path.
-     */
-    public Path setAside(int shard) throws IOException {
-        for (int copy = 1; ; copy++) {
-            Path target = path.resolve(CORRUPT_SHARD_PREFIX + shard + "-" + copy);
-            if (!Files.exists(target)) {
-                Files.move(
-                        path.resolve(SHARD_PREFIX + shard), target, StandardCopyOption.ATOMIC_MOVE);
-                DurableFile.syncDirectory(path);
-                return target;
-            }
-        }
-    }
-
-    /**
      * Salvages a corrupt shard whose files are not open, and keeps its old data file in a new
-     * directory {@code corrupt-shard-K-N}. Blocks; an interrupt or a failure leaves the shard
-     * unchanged.
+     * directory {@code corrupt-shard-K-N}. Blocks; an interrupt or a failure leaves the old file
+     * or the complete new one.
      */
     public Salvage.Result salvage(
             int shard, Partitioner partitioner, ToLongFunction<byte[]> registerExpiry)
             throws IOException {
+        return salvage(shard, partitioner, registerExpiry, false);
+    }
+
+    private Salvage.Result salvage(int shard, Partitioner partitioner, ToLongFunction<byte[]> registerExpiry, boolean skipsBadSectors) throws IOException {
         int copy = 1;
         while (Files.exists(path.resolve(CORRUPT_SHARD_PREFIX + shard + "-" + copy))) {
             copy++;
@@ -303,9 +322,10 @@ public final class DataDirectory implements AutoCloseable {
                 partitioner.all().stream()
                         .filter(partition -> shardMap().shardOf(partition) == shard)
                         .toList();
-        return FileSalvage.run(
+        Path keptIn = path.resolve(CORRUPT_SHARD_PREFIX + shard + "-" + copy);
+        Salvage.Result result = FileSalvage.run(
                 path.resolve(SHARD_PREFIX + shard),
-                path.resolve(CORRUPT_SHARD_PREFIX + shard + "-" + copy),
+                keptIn,
                 new Salvage.Shard(
                         partitioner,
                         partitions,
@@ -313,7 +333,13 @@ public final class DataDirectory implements AutoCloseable {
                         label.format() >= DirectoryLabel.FORMAT_WITH_CHECKSUMS,
                         registerExpiry,
                         System.currentTimeMillis(),
-                        random));
+                        random), skipsBadSectors);
+        LOG.log(
+                System.Logger.Level.WARNING,
+                ("shard %s is salvaged: %s rows are intact and %s corrupt; partitions that lack"
+                        + " other records: %s, or votes: %s. Its old file is in %s")
+                        .formatted(shard, result.rows(), result.corruptRows(), result.lostRecords(), result.lostVotes(), keptIn));
+        return result;
     }
 
     private StorageSettings perShardSettings() {

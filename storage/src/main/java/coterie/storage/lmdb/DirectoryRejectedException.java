@@ -21,7 +21,7 @@ public final class DirectoryRejectedException extends IOException {
         OTHER_CLUSTER,
         /** The directory belongs to another node of this cluster. */
         OTHER_NODE,
-        /** The directory's label or one of its shards is unreadable. */
+        /** The directory's label is unreadable, or its files do not belong together. */
         CORRUPT
     }
 

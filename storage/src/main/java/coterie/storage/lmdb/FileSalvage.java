@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import java.util.stream.Stream;
 import coterie.storage.core.DiskSpace;
 import coterie.storage.core.Engine;
 import java.nio.channels.FileChannel;
@@ -10,44 +11,86 @@ import coterie.storage.core.Salvage;
 import java.nio.file.StandardCopyOption;
 
 /**
- * Replaces a closed shard's data file with its {@link Salvage}. As in a {@link Compaction}, a copy
- * takes the file's place by a rename, and a crash before that leaves only a temporary directory.
+ * Replaces a closed shard's data file with its {@link Salvage}. It only renames files, because not
+ * every file system has hard links. After a crash, {@link #cleanUp} leaves the old file or the new.
  */
 final class FileSalvage {
 
     static final String DIRECTORY_NAME = "salvaging";
 
+    /** The name of the copy once it is complete. */
+    static final String COMPLETE_NAME = "salvaged.mdb";
+
+    /** Exists until a scrub has found the corrupt rows that a salvage left. */
+    static final String UNSCRUBBED_NAME = "unscrubbed";
+
     private FileSalvage() {}
 
     /**
      * @param keptIn a new directory for the corrupt file
+     * @param skipsBadSectors if not, a read error fails the salvage
      */
-    static Salvage.Result run(Path directory, Path keptIn, Salvage.Shard shard) throws IOException {
+    static Salvage.Result run(Path directory, Path keptIn, Salvage.Shard shard, boolean skipsBadSectors) throws IOException {
         Path data = directory.resolve(LmdbTables.FILE_NAME);
-        Path temporary = directory.resolve(DIRECTORY_NAME);
-        NativeCode.deleteRecursively(temporary);
+        cleanUp(directory);
         try {
             if (Files.notExists(data)) {
                 Files.createFile(data);
             }
-            Salvage.Result result;
-            try (FileChannel file = FileChannel.open(data);
-                    LmdbTables copy = LmdbTables.open(temporary, shard.settings());
-                    LmdbTables scratch = LmdbTables.open(temporary.resolve("scratch"), shard.settings())) {
-                DiskSpace space = new DirectorySpace(directory, shard.settings().reserveBytes());
-                Engine.Disk target = new Engine.Disk(copy, SegmentFile.inDirectory(directory), space, false);
-                result = Salvage.run(shard, new DamagedFile(file), target, scratch);
+            Salvage.Result result = copy(directory, shard, skipsBadSectors);
+            if (result.corruptRows() > 0) {
+                Files.write(directory.resolve(UNSCRUBBED_NAME), new byte[0]);
             }
-            // With a link, no crash finds the shard without a file.
-            Files.createLink(Files.createDirectories(keptIn).resolve(LmdbTables.FILE_NAME), data);
-            DurableFile.syncDirectory(keptIn);
-            DurableFile.syncDirectory(keptIn.resolve(".."));
-            Files.move(temporary.resolve(LmdbTables.FILE_NAME), data, StandardCopyOption.ATOMIC_MOVE);
-            Files.deleteIfExists(directory.resolve(AccessTrace.FILE_NAME));
+            Files.move(directory.resolve(DIRECTORY_NAME).resolve(LmdbTables.FILE_NAME), directory.resolve(COMPLETE_NAME), StandardCopyOption.ATOMIC_MOVE);
             DurableFile.syncDirectory(directory);
+            Files.move(data, DurableFile.createDirectories(keptIn).resolve(LmdbTables.FILE_NAME));
+            DurableFile.syncDirectory(keptIn);
+            Files.deleteIfExists(directory.resolve(AccessTrace.FILE_NAME));
             return result;
         } finally {
-            NativeCode.deleteRecursively(temporary);
+            cleanUp(directory);
         }
+    }
+
+    private static Salvage.Result copy(Path directory, Salvage.Shard shard, boolean skipsBadSectors) throws IOException {
+        Path temporary = directory.resolve(DIRECTORY_NAME);
+        DiskSpace space = new DirectorySpace(directory, shard.settings().reserveBytes());
+        requireSpace(directory, shard.hasChecksums(), space.usableBytes());
+        try (FileChannel file = FileChannel.open(directory.resolve(LmdbTables.FILE_NAME));
+                LmdbTables copy = LmdbTables.open(temporary, shard.settings());
+                LmdbTables scratch = LmdbTables.open(temporary.resolve("scratch"), shard.settings())) {
+            DamagedFile damaged = new DamagedFile(file, skipsBadSectors);
+            Engine.Disk target = new Engine.Disk(copy, SegmentFile.inDirectory(directory), space, false);
+            Salvage.Result result = Salvage.run(shard, damaged, target, scratch);
+            damaged.requireOnlyBadSectorsSkipped();
+            return result;
+        }
+    }
+
+    /** The corrupt file cannot tell how much of it is in use, so all of it counts. */
+    static void requireSpace(Path directory, boolean hasChecksums, long usableBytes) throws IOException {
+        // Rows without checksums pass through the scratch tables.
+        long bytes = Files.size(directory.resolve(LmdbTables.FILE_NAME)) * (hasChecksums ? 1 : 2) + Compaction.MIN_FREE_BYTES;
+        try (Stream<Path> files = Files.list(directory)) {
+            bytes += files.filter(SegmentFile::isSegmentFile).mapToLong(file -> file.toFile().length()).sum();
+        }
+        if (usableBytes < bytes) {
+            throw new IOException(
+                    "the salvage needs %s MiB of free disk space, but there are %s MiB"
+                            .formatted(Math.ceilDiv(bytes, 1 << 20), usableBytes >> 20));
+        }
+    }
+
+    /** Completes a salvage that has moved the corrupt file away, and discards any other. */
+    static void cleanUp(Path directory) throws IOException {
+        Path data = directory.resolve(LmdbTables.FILE_NAME);
+        Path complete = directory.resolve(COMPLETE_NAME);
+        if (Files.exists(data)) {
+            Files.deleteIfExists(complete);
+        } else if (!Files.notExists(complete)) {
+            Files.move(complete, data);
+            DurableFile.syncDirectory(directory);
+        }
+        NativeCode.deleteRecursively(directory.resolve(DIRECTORY_NAME));
     }
 }

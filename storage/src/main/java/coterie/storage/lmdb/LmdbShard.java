@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import java.io.UncheckedIOException;
 import coterie.ring.Partitioner;
 import coterie.storage.Mailbox;
 import coterie.storage.ShardCorruption;
@@ -51,6 +52,7 @@ record LmdbShard(
             throws IOException {
         String name = directory.getFileName().toString();
         Compaction.deleteLeftovers(directory);
+        FileSalvage.cleanUp(directory);
         AccessTrace trace = new AccessTrace(Files.createDirectories(directory));
         int failedStarts = trace.beginStart();
         boolean isSuspect = failedStarts >= AccessTrace.MAX_FAILED_STARTS;
@@ -59,6 +61,7 @@ record LmdbShard(
             StartupCheck.run(directory, trace, isSuspect);
             tables = LmdbTables.open(directory, settings, trace);
         } catch (IOException | RuntimeException e) {
+            trace.cancelStart(failedStarts);
             trace.close();
             throw e;
         }
@@ -88,6 +91,8 @@ record LmdbShard(
         } catch (IOException | RuntimeException e) {
             if (e instanceof CorruptShardException) {
                 trace.onCorruption();
+            } else if (e instanceof IOException || e instanceof UncheckedIOException) {
+                trace.cancelStart(failedStarts);
             }
             threads.abandon();
             tables.close();
@@ -114,6 +119,9 @@ record LmdbShard(
         if (corruption != null) {
             throw new IOException("a shard is corrupt: " + corruption.problem());
         }
+        if (engine.isStopped()) {
+            throw new IOException("a shard has stopped after a disk error");
+        }
     }
 
     Compaction startCompaction() throws IOException {
@@ -131,6 +139,11 @@ record LmdbShard(
      */
     void simulateCrash() {
         threads.simulateCrash();
+        close();
+    }
+
+    /** Returns once the shard's files are closed. May be repeated. */
+    void close() {
         engine.close(() -> {});
         threads.join();
     }

@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import java.io.InterruptedIOException;
 import coterie.storage.ShardTable;
 import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.SortedTables;
@@ -7,7 +8,6 @@ import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.core.TableUsage;
-import coterie.storage.lmdb.DirectoryRejectedException.Reason;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -115,7 +115,7 @@ final class LmdbTables implements SortedTables {
     /**
      * Opens the environment in a directory, which is created if necessary.
      *
-     * @throws DirectoryRejectedException if LMDB cannot open its files
+     * @throws IOException if LMDB cannot open its files
      */
     static LmdbTables open(Path directory, StorageSettings settings) throws IOException {
         return open(directory, settings, new AccessTrace(null));
@@ -125,6 +125,7 @@ final class LmdbTables implements SortedTables {
             throws IOException {
         Files.createDirectories(directory);
         Env<ByteBuffer> env = null;
+        FileChannel file = null;
         try {
             env =
                     Env.create()
@@ -132,17 +133,20 @@ final class LmdbTables implements SortedTables {
                             .setMaxDbs(MAX_TABLES)
                             .setMaxReaders(MAX_READERS)
                             .open(directory.toFile(), EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD);
-            return new LmdbTables(
-                    env,
-                    FileChannel.open(directory.resolve(FILE_NAME)),
-                    settings.mapSize().maxBytes(),
-                    trace);
-        } catch (LmdbException e) {
+            file = FileChannel.open(directory.resolve(FILE_NAME));
+            return new LmdbTables(env, file, settings.mapSize().maxBytes(), trace);
+        } catch (IOException | LmdbException e) {
             if (env != null) {
                 env.close();
             }
-            throw new DirectoryRejectedException(
-                    Reason.CORRUPT, directory, "cannot be opened: " + StorageErrors.reason(e), e);
+            if (file != null) {
+                file.close();
+            }
+            if (e instanceof LmdbException lmdbError) {
+                StorageErrors.throwIfCorruption(lmdbError);
+                throw new IOException(StorageErrors.reason(lmdbError), e);
+            }
+            throw e;
         }
     }
 
@@ -270,7 +274,7 @@ final class LmdbTables implements SortedTables {
     synchronized void beginBackup(long bytes) {
         activeBackups++;
         long targetBytes = Math.min(mapMaxBytes, Long.highestOneBit(endBytes() + bytes) << 1);
-        if (targetBytes > mapBytes) {
+        if (targetBytes > mapBytes && !isClosed) {
             growMap(targetBytes);
         }
     }
@@ -294,6 +298,9 @@ final class LmdbTables implements SortedTables {
 
     /** Commits without notifying the observer. */
     synchronized void write(Consumer<WriteTransaction> changes) throws IOException {
+        if (Thread.currentThread().isInterrupted()) {
+            throw new InterruptedIOException("the commit was interrupted");
+        }
         while (true) {
             try (Txn<ByteBuffer> transaction = env.txnWrite()) {
                 writeValidator = validatesWrites ? new WriteValidator(file) : null;

@@ -1,5 +1,8 @@
 package coterie.storage.lmdb;
 
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.io.UncheckedIOException;
 import coterie.storage.log.LogMark;
 import coterie.storage.log.MarkStore;
 import java.io.IOException;
@@ -52,8 +55,23 @@ final class MarkFile implements MarkStore {
     public byte[] read() {
         try (InputStream in = Files.newInputStream(directory.resolve(FILE_NAME))) {
             return in.readNBytes(LogMark.BYTES);
-        } catch (IOException _) {
+        } catch (NoSuchFileException _) {
             return new byte[0];
+        } catch (IOException e) {
+            // Without its mark, the log would count as corrupt.
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Gives up a mark in a bad sector. */
+    void deleteIfUnreadable() throws IOException {
+        try {
+            var _ = read();
+        } catch (UncheckedIOException e) {
+            // A failure to open the file says nothing about its sectors.
+            if (!(e.getCause() instanceof FileSystemException)) {
+                Files.delete(directory.resolve(FILE_NAME));
+            }
         }
     }
 

@@ -71,7 +71,22 @@ final class SegmentFile implements Segment {
         }
     }
 
-    private static boolean isSegmentFile(Path file) {
+    /** Rewrites the segments of a closed log in place, and fails if the disk rejects that. */
+    static void requireWritable(Path dir) throws IOException {
+        List<Segment> segments = openAll(dir);
+        try {
+            for (Segment segment : segments) {
+                byte[] bytes = segment.read(0, Math.toIntExact(segment.sizeBytes())).array();
+                segment.write(bytes, bytes.length, 0);
+            }
+        } finally {
+            for (Segment segment : segments) {
+                segment.close();
+            }
+        }
+    }
+
+    static boolean isSegmentFile(Path file) {
         return file.getFileName().toString().matches(PREFIX + "\\d{1,9}");
     }
 

@@ -1,5 +1,7 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.log.LogMark;
+import java.nio.file.StandardOpenOption;
 import coterie.storage.ShardTable;
 import coterie.storage.core.CorruptShardException;
 import java.io.IOException;
@@ -18,17 +20,40 @@ final class StartupCheck {
     private StartupCheck() {}
 
     /**
+     * A directory of 0.4.0 or earlier has no mark, so copying it over a newer one leaves that one's
+     * mark. The intact data would then count as having gone back in time, and be given up.
+     */
+    static void rejectLeftoverMark(Path directory) throws IOException {
+        Path path = directory.resolve(LmdbTables.FILE_NAME);
+        LogMark mark = LogMark.decode(new MarkFile(directory).read());
+        if (mark == null || Files.notExists(path)) {
+            return;
+        }
+        try (FileChannel file = FileChannel.open(path)) {
+            if (new DamagedFile(file, false).isOfOlderReleaseAndBefore(mark.released())) {
+                throw new DirectoryRejectedException(
+                        DirectoryRejectedException.Reason.CORRUPT,
+                        directory,
+                        "has a data.mdb of an older version, and a file 'synced' that a newer"
+                                + " version left. If you have restored the whole data directory,"
+                                + " delete shard-*/synced. Otherwise move this data.mdb away");
+            }
+        }
+    }
+
+    /**
      * @throws CorruptShardException if the file is corrupt
      */
     static void run(Path directory, AccessTrace trace, boolean isSuspect) throws IOException {
         Path path = directory.resolve(LmdbTables.FILE_NAME);
-        if (!Files.exists(path) || Files.size(path) == 0) {
+        if (Files.notExists(path) || Files.size(path) == 0) {
             if (Files.exists(directory.resolve(MarkFile.FILE_NAME))) {
                 throw new CorruptShardException("it is missing or empty");
             }
             return;
         }
-        try (FileChannel file = FileChannel.open(path)) {
+        // Nothing is written, but a missing permission is reported with the file's name.
+        try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             PageValidator pages = new PageValidator(file);
             pages.checkFreeList();
             for (ShardTable table : ShardTable.values()) {

@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import java.nio.file.AccessDeniedException;
 import coterie.storage.core.CorruptShardException;
 import java.io.IOException;
 import java.lang.foreign.FunctionDescriptor;
@@ -21,6 +22,9 @@ final class StorageErrors {
 
     /** ENOMEM. */
     private static final int NO_MEMORY = 12;
+
+    /** EMFILE. */
+    private static final int TOO_MANY_FILES = 24;
 
     /** EFBIG. */
     private static final int FILE_TOO_LARGE = 27;
@@ -63,6 +67,25 @@ final class StorageErrors {
                 && CORRUPTION_CODES.contains(lmdbError.getResultCode())) {
             throw new CorruptShardException("LMDB cannot read it: " + e.getMessage(), e);
         }
+    }
+
+    /** Names the root cause of a shard's failure, and its remedy. */
+    static String explain(Throwable error) {
+        Throwable cause = error.getCause();
+        if (cause != null) {
+            return explain(cause);
+        }
+        String reason =
+                switch (error) {
+                    case LmdbException e -> reason(e);
+                    case AccessDeniedException e -> "this user may not write to " + e.getFile();
+                    case IOException e when e.getMessage() != null -> e.getMessage();
+                    default -> error.toString();
+                };
+        if (isNoSpace(new IOException(reason, error))) {
+            return reason + "; free or add disk space";
+        }
+        return reason.contains(strerror(TOO_MANY_FILES)) ? reason + " (see ulimit -n)" : reason;
     }
 
     /** Describes the cause for an operator, without LMDB's codes. */

@@ -59,17 +59,17 @@ public final class CommitLog implements AutoCloseable {
     private long maxSpareBytes = DEFAULT_SPARE_BYTES;
     private long maxBufferBytes = DEFAULT_MAX_BUFFER_BYTES;
 
-    private CommitLog(SegmentStore segmentStore, List<Segment> segments) {
+    private CommitLog(SegmentStore segmentStore) throws IOException {
         this.segmentStore = segmentStore;
-        this.segments = segments;
         this.markStore = segmentStore.openMark();
         this.markAtStart = LogMark.decode(markStore.read());
         this.hasSingleCopyRecords = markAtStart != null && markAtStart.hasSingleCopyRecords();
+        this.segments = new ArrayList<>(segmentStore.open());
     }
 
     /** Opens the log in a segment store, which may be empty. */
     public static CommitLog open(SegmentStore segmentStore) throws IOException {
-        return new CommitLog(segmentStore, new ArrayList<>(segmentStore.open()));
+        return new CommitLog(segmentStore);
     }
 
     /**

@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.log.LogMark;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,7 +8,6 @@ import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
 import coterie.storage.CoordinatedWrite;
-import coterie.storage.ShardCorruption;
 import coterie.storage.ShardMap;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.core.Engine;
@@ -187,28 +187,9 @@ final class DataDirectoryTest {
                 "its file coterie.folder is missing");
     }
 
-    @Test
-    void corruptShardOpensStoppedAndKeepsItsFilesWhenSetAside() throws IOException {
-        try (DataDirectory directory = open(CLUSTER, N1, SETTINGS)) {
-            Files.createDirectories(path().resolve("shard-0"));
-            Files.write(path().resolve("shard-0").resolve("data.mdb"), new byte[20_000]);
-
-            Engine engine = directory.openShard(0, new Partitioner(8), Runnable::run);
-
-            assertThat(engine.corruption())
-                    .isEqualTo(new ShardCorruption("page 0 has a wrong number or type", false));
-            assertThat(engine.isStopped()).isTrue();
-            assertThatThrownBy(() -> directory.buckets(false)).hasMessageContaining("corrupt");
-            directory.simulateCrash();
-            assertThat(directory.setAside(0).resolve("data.mdb"))
-                    .hasBinaryContent(new byte[20_000]);
-            assertThat(path().resolve("shard-0")).doesNotExist();
-        }
-    }
-
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
-    void lostShardStillKnowsWhetherItHadARecordWithOneCopy(int n) throws IOException {
+    void theMarkRecordsWhetherAShardHasARecordWithOneCopy(int n) throws IOException {
         DataDirectory directory = open(CLUSTER, N1, SETTINGS);
         CompletableFuture<UpdateOutcome> outcome = new CompletableFuture<>();
         directory
@@ -220,13 +201,8 @@ final class DataDirectoryTest {
                         outcome::complete);
         assertThat(outcome.join()).isInstanceOf(UpdateOutcome.Durable.class);
         directory.simulateCrash();
-        Files.delete(path().resolve("shard-0").resolve("data.mdb"));
 
-        DataDirectory reopened = open(CLUSTER, N1, SETTINGS);
-
-        assertThat(reopened.openShard(0, new Partitioner(8), Runnable::run).corruption())
-                .isEqualTo(new ShardCorruption("it is missing or empty", n == 1));
-        reopened.simulateCrash();
+        assertThat(LogMark.decode(new MarkFile(path().resolve("shard-0")).read()).hasSingleCopyRecords()).isEqualTo(n == 1);
     }
 
     @Test

@@ -105,7 +105,7 @@ final class SyncOrderTest {
     }
 
     @Test
-    void aShardIsSyncedWhenItIsCreatedAndWhenItIsSetAside() throws IOException {
+    void aShardIsSyncedWhenItIsCreatedAndWhenItIsSalvaged() throws IOException {
         DataDirectory directory = DataDirectory.open(root, CLUSTER, NODE, SETTINGS);
         try {
             assertSteps(() -> directory.openShard(0, new Partitioner(1), Runnable::run))
@@ -113,7 +113,15 @@ final class SyncOrderTest {
         } finally {
             directory.simulateCrash();
         }
-        assertSteps(() -> directory.setAside(0)).containsSubsequence("move", "sync .");
+        assertSteps(() -> directory.salvage(0, new Partitioner(1), _ -> 0))
+                .endsWith(
+                        "move", // the copy is complete
+                        "sync shard-0",
+                        "sync .",
+                        "move", // the old file
+                        "sync corrupt-shard-0-1",
+                        "move",
+                        "sync shard-0");
     }
 
     @Test

@@ -6,11 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.cli.testkit.EmbeddedCluster;
-import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.config.SettingSources;
-import coterie.replication.repair.CorruptShardRule;
-import coterie.ring.ports.TestPorts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -19,12 +16,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The cases in which a node cannot simply refill what is corrupt, and their remedies. */
+/** How real nodes recover from corrupt and unusable files. */
 @Tag("ci")
 class CorruptFilesTest {
 
@@ -50,71 +46,48 @@ class CorruptFilesTest {
         Files.move(directory.resolve(file), directory.resolve(file.replace('/', '-')));
     }
 
+    /** Corrupts the first page's header, and every occurrence of the given texts. */
+    private void flipBits(String shard, String... texts) throws IOException {
+        Path file = directory.resolve(shard).resolve("data.mdb");
+        String bytes = "x" + Files.readString(file, StandardCharsets.ISO_8859_1).substring(1);
+        for (String text : texts) {
+            bytes = bytes.replace(text, "?" + text.substring(1));
+        }
+        Files.writeString(file, bytes, StandardCharsets.ISO_8859_1);
+    }
+
+    private static void awaitTea(EmbeddedCluster cluster, int node, String... command) {
+        await("the value is served", () -> cluster.run(node, command).out().startsWith("tea"));
+    }
+
     @Test
-    void aSingleNodeExitsAndItsRemedyWorks() throws Exception {
+    void aSingleNodeSalvagesItsOrdinaryAndStrongKeys() throws Exception {
         try (EmbeddedCluster cluster = start(1)) {
             cluster.run(0, "put", "b", "k", "tea", "--strong").assertSuccess();
+            cluster.run(0, "scrub").assertSuccess();
             cluster.stop(0);
-            Path file = corrupt("n1/shard-0/data.mdb");
-            try (NodeUnderTest dev =
-                    NodeUnderTest.start(
-                            directory,
-                            "dev",
-                            "--nodes=1",
-                            "--http-port=" + TestPorts.next(3).getFirst(),
-                            "--data=" + directory)) {
-                assertThat(dev.exitStatus()).isEqualTo(1);
-                assertThat(dev.stderr())
-                        .contains(
-                                file + " is corrupt", "only copy", "coterie.lives", "accept-loss");
-            }
-            assertThat(file).hasContent(GARBAGE);
-
-            moveAway("n1/shard-0");
-            moveAway("n1/coterie.lives");
+            flipBits("n1/shard-0");
+            flipBits("n1/shard-1");
             cluster.start(0);
 
-            cluster.run(0, "put", "b", "new", "milk").assertSuccess();
-            await(
-                    "the loss is reported",
-                    () -> cluster.run(0, "status").out().contains("accept-loss"));
-            cluster.run(0, "accept-loss", "--epoch", cluster.api(0).status().epoch())
-                    .assertSuccess();
-            await(
-                    "strong keys are served",
-                    () -> cluster.run(0, "put", "b", "k", "milk", "--strong").status() == 0);
+            awaitTea(cluster, 0, "get", "b", "k");
+            awaitTea(cluster, 0, "get", "b", "k", "--strong");
         }
     }
 
     @Test
-    void twoCorruptNodesBothExitAndTheirRemedyWorks() throws Exception {
-        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3).startAll()) {
-            cluster.client(0)
-                    .request("PUT", "/v1/kv/b/k", Map.of("Coterie-W", "all"), new byte[1])
-                    .requireSuccess();
-            for (int node : List.of(1, 2)) {
-                cluster.kill(node);
-                Files.writeString(cluster.dataDirectory(node).resolve("shard-0/data.mdb"), GARBAGE);
-            }
-            cluster.launch(1);
-            cluster.launch(2);
-
-            for (int node : List.of(1, 2)) {
-                Path shard = cluster.dataDirectory(node).resolve("shard-0");
-                assertThat(cluster.process(node).exitStatus()).isEqualTo(1);
-                assertThat(cluster.process(node).stderr())
-                        .contains("has a corrupt shard too", "move " + shard);
-                Files.move(shard, directory.resolve("moved-" + node));
-            }
-            cluster.start(1);
+    void theClusterIsNotSafeUntilTheCorruptRowsOfASalvageAreRepaired() throws Exception {
+        try (EmbeddedCluster cluster = start(3)) {
+            String value = "a-value-that-occurs-nowhere-else";
+            cluster.run(0, "put", "b", "other", value, "--w", "all").assertSuccess();
+            cluster.stop(2);
+            flipBits("n3/shard-0", value);
+            flipBits("n3/shard-1", value);
             cluster.start(2);
-            await(
-                    "n3 is refilled",
-                    () ->
-                            cluster.client(0)
-                                            .request("GET", "/v1/kv/b/k?replica=n3", Map.of(), null)
-                                            .status()
-                                    == 200);
+            cluster.awaitSafe();
+
+            assertThat(cluster.api(2).getJson("/v1/node/scrub").path("passes").asInt()).isPositive();
+            assertThat(cluster.api(0).get("/v1/kv/b/other?replica=n3").body()).asString().isEqualTo(value);
         }
     }
 
@@ -145,38 +118,20 @@ class CorruptFilesTest {
     }
 
     @Test
-    void aWriteWithOneReplicaStopsTheNode() throws Exception {
+    void aNodeServesWhileItsSalvageFailsAndRetriesIt() throws Exception {
         try (EmbeddedCluster cluster = start(3)) {
-            for (int key = 0; key < 64; key++) {
-                cluster.api(0)
-                        .request("PUT", "/v1/kv/b/" + key, Map.of("Coterie-N", "1"), new byte[1])
-                        .requireSuccess();
-            }
             cluster.stop(2);
             corrupt("n3/shard-0/data.mdb");
-            corrupt("n3/shard-1/data.mdb");
-
-            assertThatThrownBy(() -> cluster.start(2)).hasMessageContaining("written with N = 1");
-        }
-    }
-
-    @Test
-    void aNodeServesWhileItWaitsForAPeerAndThenRefillsItsShard() throws Exception {
-        try (EmbeddedCluster cluster = start(3)) {
-            cluster.stop(1);
-            cluster.stop(2);
-            corrupt("n3/shard-0/data.mdb");
+            Path obstacle = Files.createDirectory(directory.resolve("n3/shard-0/log-99"));
             cluster.start(2);
 
-            assertThat(cluster.run(2, "get", "b", "k", "--r", "1").assertSuccess())
-                    .startsWith("tea");
-            assertThat(cluster.run(0, "status").out())
-                    .contains("n3 has a corrupt shard-0/data.mdb: ", "waits for n2");
+            awaitTea(cluster, 2, "get", "b", "k");
+            await("status names the cause", () -> cluster.run(0, "status").out().matches("(?s).*n3 has a corrupt shard-0/data.mdb: .*log-99.*"));
             assertThat(metrics(cluster)).contains("coterie_storage_corrupt_shards 1.0");
             assertThat(cluster.run(0, "scrub", "n3", "--repair-timeout=100ms").status())
                     .isEqualTo(1);
 
-            cluster.start(1);
+            Files.delete(obstacle);
             cluster.awaitSafe();
 
             assertThat(directory.resolve("n3/corrupt-shard-0-1/data.mdb")).hasContent(GARBAGE);
@@ -189,21 +144,6 @@ class CorruptFilesTest {
 
     private static String metrics(EmbeddedCluster cluster) {
         return new String(cluster.api(2).get("/metrics").body(), UTF_8);
-    }
-
-    @Test
-    void aDiskThatKeepsFailingStopsTheNode() throws Exception {
-        try (EmbeddedCluster cluster = start(3)) {
-            for (int i = 0; i < CorruptShardRule.MAX_SET_ASIDE_COPIES; i++) {
-                cluster.stop(2);
-                corrupt("n3/shard-1/data.mdb");
-                cluster.start(2);
-            }
-            cluster.stop(2);
-            corrupt("n3/shard-1/data.mdb");
-
-            assertThatThrownBy(() -> cluster.start(2)).hasMessageContaining("replace the disk");
-        }
     }
 
     @Test

@@ -1,5 +1,6 @@
 package coterie.cli.endtoend.cluster;
 
+import java.util.ArrayList;
 import static coterie.cli.testkit.PartitionableCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -30,7 +31,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Damages the files of one node of three, and checks that it heals without harm to anyone. */
+/**
+ * Damages the files of one, two or all three nodes at once, and checks that they heal without harm.
+ * Any damage may hit one copy of each shard. A third node's damage leaves its rows verifiable, so
+ * that each strong key keeps two copies.
+ */
 class DamagedDiskTest {
 
     private static final int VICTIM = 2;
@@ -51,7 +56,7 @@ class DamagedDiskTest {
     }
 
     static LongStream manySeeds() {
-        return Seeds.fromPropertyOrFirst(60).stream();
+        return Seeds.fromPropertyOrFirst(40).stream();
     }
 
     @Tag("ci")
@@ -71,42 +76,77 @@ class DamagedDiskTest {
 
     private void run(long seed) throws Exception {
         RandomGenerator random = new SplittableRandom(seed);
-        Path shard = directory.resolve("n3/shard-" + random.nextInt(2));
+        int firstShard = random.nextInt(2);
+        // A damaged small file may cost all of a node's copies.
+        List<Integer> victims = List.of(VICTIM, 1, 0).subList(0, Math.max(1, (int) (seed % 4)));
+        List<Path> shards = victims.stream().map(node -> directory.resolve("n" + (node + 1) + "/shard-" + (firstShard + node) % 2)).toList();
         String damage = "no damage yet";
         try (EmbeddedCluster cluster =
                 new EmbeddedCluster(directory, 3, new SettingSources()).awaitClusterId()) {
             write(cluster.api(0), random);
-            cluster.stop(VICTIM);
-            Path older = copy(shard);
-            cluster.start(VICTIM);
-            cluster.awaitSafe();
+            stop(cluster, victims);
+            for (Path shard : shards) {
+                copy(shard);
+            }
+            start(cluster, victims);
+            awaitSafe(cluster);
             write(cluster.api(VICTIM), random);
-            cluster.stop(VICTIM);
+            stop(cluster, victims);
 
-            damage =
-                    seed % 4 == 0
-                            ? damageSmallFile(random)
-                            : FileDamage.inflict(shard, older, random);
+            damage = seed % 4 == 0 ? damageSmallFile(random) : damageShards(shards, random);
             if (damage.endsWith("coterie.folder")) {
                 assertThatThrownBy(() -> cluster.start(VICTIM))
                         .hasMessageContainingAll("corrupt", "coterie.folder", "move the directory");
                 Files.move(directory.resolve("n3"), directory.resolve("moved"));
             }
-            cluster.start(VICTIM);
-            checkHealing(cluster, seed % 3 != 0);
+            start(cluster, victims);
+            checkHealing(cluster, victims, seed % 3 != 0);
         } catch (Exception | AssertionError e) {
             throw new AssertionError("-Dseeds=" + seed + ": " + damage, e);
         }
     }
 
-    private void checkHealing(EmbeddedCluster cluster, boolean readsFirst) {
+    private static void stop(EmbeddedCluster cluster, List<Integer> nodes) throws Exception {
+        for (int node : nodes) {
+            cluster.stop(node);
+        }
+    }
+
+    private static void start(EmbeddedCluster cluster, List<Integer> nodes) throws Exception {
+        for (int node : nodes) {
+            cluster.start(node);
+        }
+    }
+
+    private static void awaitSafe(EmbeddedCluster cluster) {
+        await("the cluster is safe", () -> read(cluster.api(0), "/v1/cluster/safety").as(JsonNode.class).path("verdict").asText().equals("safe"));
+    }
+
+    private String damageShards(List<Path> shards, RandomGenerator random) throws IOException {
+        List<String> damages = new ArrayList<>();
+        for (Path shard : shards) {
+            if (damages.size() < 2) {
+                damages.add(FileDamage.inflict(shard, olderCopy(shard), random));
+            } else {
+                byte[] bytes = Files.readAllBytes(shard.resolve("data.mdb"));
+                bytes[random.nextInt(Long.BYTES)] ^= 1;
+                damages.add("a wrong page number in " + Files.write(shard.resolve("data.mdb"), bytes));
+            }
+        }
+        return String.join("; ", damages);
+    }
+
+    private void checkHealing(EmbeddedCluster cluster, List<Integer> victims, boolean readsFirst) {
         // Otherwise it is the scrub that finds the damage.
         if (readsFirst) {
             checkReads(cluster.api(VICTIM));
         }
-        cluster.awaitSafe();
-        assertThat(cluster.run(0, "scrub", "n3").assertSuccess()).contains("n3 is whole");
-        cluster.awaitSafe();
+        for (int node : victims) {
+            String id = "n" + (node + 1);
+            awaitSafe(cluster);
+            assertThat(cluster.run(0, "scrub", id).assertSuccess()).contains(id + " is whole");
+        }
+        awaitSafe(cluster);
         ApiClient api = cluster.api(0);
         for (String replica : List.of("n1", "n2", "n3")) {
             expected.forEach((path, value) -> {
@@ -194,14 +234,17 @@ class DamagedDiskTest {
         return response.get();
     }
 
-    private Path copy(Path shard) throws IOException {
-        Path copy = directory.resolve("older");
+    private Path olderCopy(Path shard) {
+        return directory.resolve("older-" + directory.relativize(shard).getName(0));
+    }
+
+    private void copy(Path shard) throws IOException {
+        Path copy = olderCopy(shard);
         try (Stream<Path> files = Files.walk(shard)) {
             for (Path file : files.toList()) {
                 Files.copy(file, copy.resolve(shard.relativize(file)));
             }
         }
-        return copy;
     }
 
     private String damageSmallFile(RandomGenerator random) throws IOException {

@@ -1,0 +1,141 @@
+package coterie.storage.lmdb;
+
+import coterie.storage.core.CorruptShardException;
+import java.nio.file.Files;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import java.nio.file.Path;
+import coterie.storage.ShardCorruption;
+import java.util.function.ToLongFunction;
+
+/**
+ * Makes the files of a stopped shard fit for the next start: it opens them on trial, and salvages
+ * them if they are corrupt. One thread at a time may use it, and any may ask for the {@link
+ * #problem}.
+ */
+public final class ShardRecovery {
+
+    interface Opener {
+        LmdbShard open() throws IOException;
+    }
+
+    interface Salvager {
+        void salvage(ToLongFunction<byte[]> registerExpiry, boolean skipsBadSectors) throws IOException;
+    }
+
+    private final Path directory;
+    private final Opener opener;
+    private final Salvager salvager;
+    private @Nullable LmdbShard shard;
+    private boolean isOnlySuspect;
+    private volatile @Nullable ShardCorruption foundOnTrial;
+    private volatile @Nullable String obstacle;
+    private volatile boolean needsScrub;
+    private volatile boolean isRecovered;
+
+    ShardRecovery(Path directory, Opener opener, Salvager salvager) {
+        this.directory = directory;
+        this.opener = opener;
+        this.salvager = salvager;
+        this.needsScrub = !Files.notExists(directory.resolve(FileSalvage.UNSCRUBBED_NAME));
+    }
+
+    /** A check of all rows could outlast a start-up probe, so it is left to {@link #attempt}. */
+    void deferLongCheck() {
+        isOnlySuspect = AccessTrace.isSuspect(directory);
+        if (isOnlySuspect) {
+            throw new CorruptShardException("this is suspected after an earlier run, so all rows are being checked");
+        }
+    }
+
+    /** Sets the running shard, or its placeholder. */
+    void watch(LmdbShard opened) {
+        shard = opened;
+    }
+
+    private LmdbShard shard() {
+        return Objects.requireNonNull(shard);
+    }
+
+    public boolean isNeeded() {
+        return shard().engine().isStopped() && !isRecovered;
+    }
+
+    /** Whether the shard will run again at the next start. */
+    public boolean isRecovered() {
+        return isRecovered;
+    }
+
+    /**
+     * Closes the stopped shard, and recovers its files. Blocks, and can be interrupted.
+     *
+     * @param isLasting whether so many attempts have failed that read errors are bad sectors
+     * @throws IOException with a message for the operator, if it must be tried again
+     */
+    public void attempt(ToLongFunction<byte[]> registerExpiry, boolean isLasting) throws IOException {
+        try {
+            shard().close();
+            if (isLasting) {
+                new MarkFile(directory).deleteIfUnreadable();
+            }
+            if (isKnownToBeCorrupt() || !opensOnTrial(isLasting)) {
+                obstacle = null;
+                salvager.salvage(registerExpiry, isLasting);
+            }
+            obstacle = null;
+            isRecovered = true;
+        } catch (IOException | RuntimeException e) {
+            obstacle = StorageErrors.explain(e);
+            throw new IOException(obstacle, e);
+        }
+    }
+
+    private @Nullable ShardCorruption corruption() {
+        return foundOnTrial == null ? shard().engine().corruption() : foundOnTrial;
+    }
+
+    private boolean isKnownToBeCorrupt() {
+        ShardCorruption corruption = corruption();
+        return corruption != null && !corruption.isReadError() && !isOnlySuspect;
+    }
+
+    /** Also writes to the tables and the log, so that a lasting fault causes no restart. */
+    private boolean opensOnTrial(boolean isLasting) throws IOException {
+        try {
+            LmdbShard trial = opener.open();
+            trial.close();
+            trial.requireIntact();
+            SegmentFile.requireWritable(directory);
+            return true;
+        } catch (CorruptShardException e) {
+            isOnlySuspect = false;
+            foundOnTrial = new ShardCorruption(String.valueOf(e.getMessage()), e.isReadError());
+            if (e.isReadError() && !isLasting) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    /** Whether the shard runs, and has corrupt rows from a salvage that no scrub has found yet. */
+    public boolean needsScrub() {
+        return needsScrub && !shard().engine().isStopped();
+    }
+
+    public void onScrubbed() {
+        needsScrub = false;
+        // A file that remains only causes another scrub.
+        boolean _ = directory.resolve(FileSalvage.UNSCRUBBED_NAME).toFile().delete();
+    }
+
+    /** Describes the shard's corruption and what its recovery waits for, or returns null. */
+    public @Nullable String problem() {
+        ShardCorruption corruption = corruption();
+        if (corruption == null) {
+            return needsScrub ? "it is salvaged, and a scrub is finding its corrupt rows" : null;
+        }
+        String waitsFor = obstacle;
+        return corruption.problem() + (waitsFor == null ? "" : "; " + waitsFor);
+    }
+}

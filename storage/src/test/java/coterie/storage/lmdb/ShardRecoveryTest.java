@@ -1,0 +1,216 @@
+package coterie.storage.lmdb;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import java.nio.ByteBuffer;
+import coterie.ring.ClusterId;
+import java.util.concurrent.CompletableFuture;
+import coterie.storage.core.CorruptShardException;
+import org.lmdbjava.Dbi;
+import coterie.storage.core.Engine;
+import org.lmdbjava.Env;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.io.IOException;
+import coterie.ring.Key;
+import coterie.storage.log.LogMark;
+import coterie.ring.NodeId;
+import org.junit.jupiter.params.ParameterizedTest;
+import coterie.storage.RecordLookup;
+import coterie.storage.ShardTable;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.StandardCopyOption;
+import coterie.storage.core.StorageSettings;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import org.lmdbjava.Txn;
+import java.io.UncheckedIOException;
+import coterie.storage.UpdateOutcome;
+import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Path;
+
+final class ShardRecoveryTest {
+
+    private static final Key KEY = LmdbTestStore.key("k");
+    private static final String VALUE = "a value that occurs nowhere else";
+    private static final StorageSettings SETTINGS = StorageSettings.defaults(1).withReserveBytes(0);
+
+    @TempDir Path root;
+
+    private DataDirectory directory;
+    private Engine engine;
+    private ShardRecovery recovery;
+
+    @BeforeEach
+    void writeOneValue() throws IOException {
+        open();
+        CompletableFuture<UpdateOutcome> outcome = new CompletableFuture<>();
+        engine.update(KEY, LmdbTestStore.put(VALUE), outcome::complete);
+        assertThat(outcome.join()).isInstanceOf(UpdateOutcome.Durable.class);
+        CompletableFuture<Boolean> closed = new CompletableFuture<>();
+        engine.close(() -> closed.complete(true));
+        closed.join();
+    }
+
+    @AfterEach
+    void kill() throws IOException {
+        directory.simulateCrash();
+    }
+
+    private void open() throws IOException {
+        directory = DataDirectory.open(root, new ClusterId("00000000000000aa"), new NodeId("n1"), SETTINGS);
+        engine = directory.openShard(0, LmdbTestStore.PARTITIONER, Runnable::run);
+        recovery = directory.recovery(0);
+    }
+
+    private void restart() throws IOException {
+        kill();
+        open();
+    }
+
+    private Path file(String name) {
+        return root.resolve("shard-0").resolve(name);
+    }
+
+    private void attempt() throws IOException {
+        assertThat(recovery.isNeeded()).isTrue();
+        recovery.attempt(_ -> 0, false);
+    }
+
+    private void assertRestartsWithTheValue(boolean wasSalvaged) throws IOException {
+        restart();
+        assertThat(engine.isStopped()).isFalse();
+        CompletableFuture<RecordLookup> read = new CompletableFuture<>();
+        engine.read(KEY, read::complete);
+        assertThat(read.join()).isInstanceOf(RecordLookup.Found.class);
+        assertThat(recovery.problem()).isNull();
+        assertThat(Files.exists(root.resolve("corrupt-shard-0-1"))).isEqualTo(wasSalvaged);
+        assertThat(file("")).isDirectoryNotContaining("glob:**/salvag*");
+    }
+
+    private byte[] flipBit(int offset) throws IOException {
+        byte[] bytes = Files.readAllBytes(file("data.mdb"));
+        bytes[offset] ^= 1;
+        Files.write(file("data.mdb"), bytes);
+        return bytes;
+    }
+
+    @Test
+    void aCorruptShardOpensStoppedAndIsSalvagedEvenAfterAnInterrupt() throws IOException {
+        byte[] corrupt = flipBit(0);
+        restart();
+        assertThat(recovery.problem()).isEqualTo("page 0 has a wrong number or type");
+
+        Thread.currentThread().interrupt();
+        assertThatThrownBy(this::attempt).isInstanceOf(IOException.class);
+        assertThat(Thread.interrupted()).isTrue();
+        attempt();
+
+        assertRestartsWithTheValue(true);
+        assertThat(root.resolve("corrupt-shard-0-1/data.mdb")).hasBinaryContent(corrupt);
+    }
+
+    @Test
+    void corruptRowsAreReportedAcrossRestartsUntilAScrubHasFoundThem() throws IOException {
+        flipBit(new String(flipBit(0), StandardCharsets.ISO_8859_1).indexOf(VALUE));
+        restart();
+        attempt();
+        restart();
+        restart();
+        assertThat(recovery.problem()).contains("a scrub");
+
+        recovery.onScrubbed();
+        restart();
+        assertThat(recovery.problem()).isNull();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"data.mdb", "lock.mdb", "synced", "log-0"})
+    void aFileThatIsUnreadableForAWhileIsNotCorrupt(String name) throws IOException {
+        Files.move(file(name), root.resolve("away"));
+        Files.createDirectory(file(name));
+        restart();
+        for (int i = 0; i <= AccessTrace.MAX_FAILED_STARTS; i++) {
+            assertThatThrownBy(this::attempt).isInstanceOf(IOException.class);
+        }
+        assertThat(recovery.problem()).isNull();
+        assertThat(AccessTrace.isSuspect(file(""))).isFalse();
+        assertThatThrownBy(() -> directory.buckets(false)).hasMessageContaining("stopped");
+
+        Files.move(root.resolve("away"), file(name), StandardCopyOption.REPLACE_EXISTING);
+        attempt();
+
+        assertRestartsWithTheValue(false);
+    }
+
+    @Test
+    void aReadErrorThatDoesNotRecurCausesNoSalvage() throws IOException {
+        restart();
+        engine.stopAsCorrupt(new CorruptShardException("it cannot be read", new IOException()));
+        attempt();
+        directory.prepareSnapshot().close();
+
+        assertRestartsWithTheValue(false);
+    }
+
+    @Test
+    void aFileWithoutAnyReadableSectorIsNotGivenUp() throws IOException {
+        // Every read of a directory fails.
+        try (FileChannel unreadable = FileChannel.open(root)) {
+            assertThatThrownBy(() -> new DamagedFile(unreadable, false)).isInstanceOf(UncheckedIOException.class);
+            assertThatThrownBy(new DamagedFile(unreadable, true)::requireOnlyBadSectorsSkipped).isInstanceOf(IOException.class);
+        }
+    }
+
+    @Test
+    void theCheckAfterUnfinishedStartsDoesNotDelayTheNextStart() throws IOException {
+        Files.write(file("access"), new byte[] {AccessTrace.MAX_FAILED_STARTS});
+        restart();
+        assertThat(recovery.problem()).contains("being checked");
+        attempt();
+
+        assertRestartsWithTheValue(false);
+    }
+
+    @Test
+    void aCrashBeforeTheOldFileHasMovedDiscardsTheCopy() throws IOException {
+        Files.writeString(Files.createDirectory(file("salvaging")).resolve("data.mdb"), "half");
+        Files.writeString(file("salvaged.mdb"), "unused");
+
+        assertRestartsWithTheValue(false);
+    }
+
+    @Test
+    void aCrashAfterTheOldFileHasMovedKeepsTheCopy() throws IOException {
+        Files.move(file("data.mdb"), file("salvaged.mdb"));
+
+        assertRestartsWithTheValue(false);
+    }
+
+    @Test
+    void aSalvageNamesTheSpaceThatItNeeds() throws IOException {
+        FileSalvage.requireSpace(file(""), true, 69L << 20);
+        assertThatThrownBy(() -> FileSalvage.requireSpace(file(""), true, 68L << 20))
+                .hasMessage("the salvage needs 69 MiB of free disk space, but there are 68 MiB");
+    }
+
+    @Test
+    void aMarkThatIsLeftBesideAnOlderReleasesFileIsNamed() throws IOException {
+        try (Env<ByteBuffer> env = Env.create().setMapSize(1 << 24).setMaxDbs(1).open(file("").toFile())) {
+            Dbi<ByteBuffer> checksums = env.openDbi(ShardTable.CHECKSUMS.tableName());
+            try (Txn<ByteBuffer> transaction = env.txnWrite()) {
+                checksums.drop(transaction, true);
+                transaction.commit();
+            }
+        }
+        StartupCheck.rejectLeftoverMark(file(""));
+        Files.write(file("synced"), new LogMark(100, 100, false).encode());
+        assertThatThrownBy(this::restart).hasMessageContaining("delete shard-*/synced");
+
+        Files.delete(file("synced"));
+        assertRestartsWithTheValue(false);
+    }
+}
