@@ -56,7 +56,7 @@ class CorruptFilesTest {
         Files.writeString(file, bytes, StandardCharsets.ISO_8859_1);
     }
 
-    private static void awaitTea(EmbeddedCluster cluster, int node, String... command) {
+    private static void awaitTea(EmbeddedCluster cluster, int node, Object... command) {
         await("the value is served", () -> cluster.run(node, command).out().startsWith("tea"));
     }
 
