@@ -91,7 +91,7 @@ final class SafetyTexts {
                             name, pluralize(report.unrepairedRows() - report.losses(), "corrupt row"));
             case STOPPED_SHARD ->
                     text(
-                            "%s has a shard whose disk has failed. Check the disk, then restart it.",
+                            "%s has a shard whose disk has failed. Check the disk, and its log.",
                             name);
             case SICK_DISK -> diskFault(name, report.health());
             case NOT_READY -> text("%s is starting or stopping. Wait for it.", name);
@@ -137,7 +137,8 @@ final class SafetyTexts {
                     name
                             + " has set corrupt files aside in "
                             + String.join(", ", report.corruption().setAside())
-                            + ". Check its log and disk, and delete them once the cluster is safe.");
+                            + ". Check its log and disk. Move them elsewhere, or delete"
+                                    + " them if the cluster is safe and you miss no data.");
         }
         for (String bucket : report.bucketsShortOfIdSpace()) {
             notes.add(
@@ -168,7 +169,7 @@ final class SafetyTexts {
     private static Stream<String> corruptShards(String name, CorruptionDocument corruption) {
         String remedy =
                 corruption.waitsFor().isEmpty()
-                        ? "See its log."
+                        ? "Its recovery is automatic."
                         : "To refill it, the node waits for %s. Start or remove those members."
                                 .formatted(String.join(", ", corruption.waitsFor()));
         return corruption.shards().stream()

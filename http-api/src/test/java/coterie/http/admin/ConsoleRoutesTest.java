@@ -117,7 +117,7 @@ class ConsoleRoutesTest {
         assertThat(safety.get("verdict").asText()).isEqualTo("at-risk");
         assertThat(safety.at("/partitions/0/missing")).hasSize(3);
         assertThat(safety.findValuesAsText("text"))
-                .contains("n1 has a shard whose disk has failed. Check the disk, then restart it.");
+                .contains("n1 has a shard whose disk has failed. Check the disk, and its log.");
     }
 
     @Test
