@@ -443,7 +443,7 @@ public final class Engine implements StorageEngine {
                 queue.size(),
                 groupCommit.sideTableSummary().hintCount(),
                 groupCommit.sideTableSummary().hintBytes(),
-                diskSpace.isFull(),
+                diskSpace.isFull() && !isStopped(),
                 isStopped(),
                 corruption(),
                 applier.mapsShortOfIdSpace());

@@ -136,6 +136,6 @@ public final class ShardRecovery {
             return needsScrub ? "it is salvaged, and a scrub is finding its corrupt rows" : null;
         }
         String waitsFor = obstacle;
-        return corruption.problem() + (waitsFor == null ? "" : "; " + waitsFor);
+        return corruption.problem() + (waitsFor == null || corruption.problem().endsWith(waitsFor) ? "" : "; " + waitsFor);
     }
 }
