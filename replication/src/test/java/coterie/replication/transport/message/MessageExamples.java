@@ -239,6 +239,7 @@ final class MessageExamples {
                             epoch,
                             new ReplicatedRecord(siblings(random), random.nextInt(10)),
                             random.nextBoolean(),
+                            random.nextBoolean(),
                             random.nextBoolean());
             case 1 -> new PeerReply.Stored(id, epoch);
             case 2 ->
