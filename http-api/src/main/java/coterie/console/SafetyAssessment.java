@@ -1,31 +1,29 @@
 package coterie.console;
 
-import coterie.replication.safety.ClusterSafety;
-import coterie.replication.api.Lag;
-import java.util.LinkedHashSet;
-import coterie.ring.Member;
-import java.util.TreeMap;
-
-
-import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
-import com.fasterxml.jackson.databind.annotation.JsonSerialize;
-import coterie.replication.safety.Finding;
-import coterie.replication.safety.Verdict;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import coterie.console.MemberReports.MemberResponse;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.Health;
+import coterie.replication.api.Lag;
 import coterie.replication.repair.AntiEntropyStatus;
+import coterie.replication.safety.ClusterSafety;
+import coterie.replication.safety.Finding;
+import coterie.replication.safety.Verdict;
+import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +40,8 @@ public record SafetyAssessment(
         List<Region> regions) {
 
     /** A problem, its remedy and its severity. */
-    public record Reason(@JsonSerialize(using = ToStringSerializer.class) Verdict verdict, String text) {}
+    public record Reason(
+            @JsonSerialize(using = ToStringSerializer.class) Verdict verdict, String text) {}
 
     /**
      * A region as all members see it.

@@ -1,6 +1,5 @@
 package coterie.console;
 
-import coterie.replication.safety.MemberSafety;
 import coterie.http.document.CorruptionDocument;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.Health;
@@ -8,6 +7,7 @@ import coterie.replication.api.LagReport;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.membership.ClockStatus;
 import coterie.replication.repair.AntiEntropyStatus;
+import coterie.replication.safety.MemberSafety;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,20 +1,20 @@
 package coterie.console;
 
-import java.util.ArrayList;
-import coterie.replication.membership.ClockStatus;
-import java.util.stream.Collectors;
 import coterie.http.document.CorruptionDocument;
-import coterie.replication.api.Health;
 import coterie.http.document.HintsDocument;
-import coterie.storage.map.IdSpace;
+import coterie.replication.api.Health;
 import coterie.replication.api.Lag;
-import java.util.List;
-import java.util.Map;
+import coterie.replication.membership.ClockStatus;
+import coterie.replication.safety.Finding;
 import coterie.replication.safety.MemberFault;
 import coterie.ring.NodeId;
+import coterie.storage.map.IdSpace;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import coterie.replication.safety.Finding;
 
 /** Describes the findings of a safety assessment, each with its remedy. */
 final class SafetyTexts {
@@ -88,7 +88,8 @@ final class SafetyTexts {
             case CORRUPT_ROWS ->
                     text(
                             "%s has %s. Keep the other replicas running until the repair finishes.",
-                            name, pluralize(report.unrepairedRows() - report.losses(), "corrupt row"));
+                            name,
+                            pluralize(report.unrepairedRows() - report.losses(), "corrupt row"));
             case STOPPED_SHARD ->
                     text(
                             "%s has a shard whose disk has failed. Check the disk, and its log.",
@@ -138,7 +139,7 @@ final class SafetyTexts {
                             + " has set corrupt files aside in "
                             + String.join(", ", report.corruption().setAside())
                             + ". Check its log and disk. Move them elsewhere, or delete"
-                                    + " them if the cluster is safe and you miss no data.");
+                            + " them if the cluster is safe and you miss no data.");
         }
         for (String bucket : report.bucketsShortOfIdSpace()) {
             notes.add(

@@ -257,7 +257,11 @@ final class RouteTable {
         routes.at("/v1/cluster/preference-list", onGetOrHead(STATUS, cluster::preferenceList));
 
         MemberRoutes members =
-                new MemberRoutes(dependencies.cluster(), proposer, dependencies.status(), dependencies.repair());
+                new MemberRoutes(
+                        dependencies.cluster(),
+                        proposer,
+                        dependencies.status(),
+                        dependencies.repair());
         routes.at("/v1/cluster/members/{id}", on(PATCH, ADMIN, whenReady(members::patch)));
         routes.at("/v1/cluster/members/{id}/leave", on(POST, ADMIN, whenReady(members::leave)));
         routes.at("/v1/cluster/members/{id}/remove", on(POST, ADMIN, whenReady(members::remove)));

@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.console.MemberReports.MemberResponse;
-import coterie.replication.safety.Verdict;
 import coterie.http.document.CorruptionDocument;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.Failure.ReplicaState;
@@ -17,6 +16,7 @@ import coterie.replication.api.LagReport;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.membership.ClockStatus;
 import coterie.replication.repair.AntiEntropyStatus;
+import coterie.replication.safety.Verdict;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
@@ -67,7 +67,9 @@ class SafetyAssessmentTest {
                 List.of(
                         new RegionStatus("home", 3, 3, 0, 0, 0, 0),
                         new RegionStatus("east", 3, 3, 0, 0, 0, 0)),
-                CorruptionDocument.NONE, 0, 0,
+                CorruptionDocument.NONE,
+                0,
+                0,
                 List.of(),
                 Health.HEALTHY,
                 lag,
@@ -220,7 +222,9 @@ class SafetyAssessmentTest {
                         List.of("n2"),
                         ClockStatus.HEALTHY,
                         List.of(),
-                        CorruptionDocument.NONE, 0, 0,
+                        CorruptionDocument.NONE,
+                        0,
+                        0,
                         List.of(),
                         Health.HEALTHY,
                         LagReport.UNKNOWN,
@@ -281,7 +285,9 @@ class SafetyAssessmentTest {
                                     List.of(),
                                     clock,
                                     List.of(),
-                                    CorruptionDocument.NONE, 0, 0,
+                                    CorruptionDocument.NONE,
+                                    0,
+                                    0,
                                     List.of(),
                                     Health.HEALTHY,
                                     LagReport.UNKNOWN,

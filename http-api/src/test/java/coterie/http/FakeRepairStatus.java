@@ -1,16 +1,16 @@
 package coterie.http;
 
-import java.util.Map;
-import java.util.Set;
-import coterie.replication.api.Losses;
 import coterie.http.admin.RepairStatus;
 import coterie.replication.api.LagReport;
+import coterie.replication.api.Losses;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.ScrubStatus;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;

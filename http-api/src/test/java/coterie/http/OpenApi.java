@@ -27,6 +27,7 @@ final class OpenApi {
                     "content-type",
                     "content-length",
                     "transfer-encoding",
+                    "coterie-health",
                     "coterie-ignored",
                     "cross-origin-resource-policy",
                     "x-content-type-options",

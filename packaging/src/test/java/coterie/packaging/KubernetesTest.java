@@ -12,8 +12,8 @@ import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.console.SafetyAssessment;
 import coterie.console.SafetyAssessment.Reason;
-import coterie.replication.safety.Verdict;
 import coterie.http.edge.Json;
+import coterie.replication.safety.Verdict;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -381,9 +381,7 @@ class KubernetesTest {
                         "delete pod c-0",
                         "waiting: the cluster's health is at-risk. Wait.",
                         "all 3 pods are up to date");
-        assertThat(directory.resolve("requests"))
-                .content()
-                .contains(request);
+        assertThat(directory.resolve("requests")).content().contains(request);
     }
 
     private JsonNode annotationsAfterUpdate(String configuration) throws Exception {

@@ -1,20 +1,20 @@
 package coterie.replication;
 
-import java.util.Map;
-import java.util.Set;
-import coterie.replication.safety.MemberSafety;
-import coterie.replication.repair.LossAcceptance;
 import coterie.replication.api.LagReport;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.repair.AntiEntropyStatus;
+import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
 import coterie.replication.repair.hint.HintAges;
+import coterie.replication.safety.MemberSafety;
 import coterie.replication.shard.Environment;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -41,10 +41,11 @@ public final class NodeRepair {
     }
 
     void start() {
-        shards.first().post(() -> {
-            timer.start();
-            onMetadataChanged();
-        });
+        shards.first()
+                .post(() -> {
+                    timer.start();
+                    onMetadataChanged();
+                });
     }
 
     /** Runs on the first shard's mailbox. */
@@ -140,6 +141,9 @@ public final class NodeRepair {
 
     /** See {@link LossAcceptance}. The listener is called on a shard's mailbox. */
     public void acceptLosses(long timeoutNanos, Consumer<Boolean> listener) {
-        shards.first().post(() -> new LossAcceptance(shards.first().context(), timeoutNanos, listener).start());
+        shards.first()
+                .post(() ->
+                        new LossAcceptance(shards.first().context(), timeoutNanos, listener)
+                                .start());
     }
 }

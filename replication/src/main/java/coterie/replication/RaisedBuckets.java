@@ -1,16 +1,16 @@
 package coterie.replication;
 
+import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
-import java.util.function.Consumer;
-import java.util.Map;
-import coterie.replication.membership.MetadataLog;
-import org.jspecify.annotations.Nullable;
-import java.util.Set;
+import coterie.replication.repair.ReplicaCountRaiser.Raise;
 import coterie.replication.shard.ShardContext;
+import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import coterie.replication.repair.ReplicaCountRaiser.Raise;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Has the shards check the buckets with a raised n once more, after every member has completed the

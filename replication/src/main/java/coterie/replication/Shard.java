@@ -1,6 +1,5 @@
 package coterie.replication;
 
-import coterie.replication.repair.ReplicaCountRaiser;
 import coterie.replication.api.Lag;
 import coterie.replication.feed.FeedIndexer;
 import coterie.replication.feed.FeedReplica;
@@ -13,6 +12,7 @@ import coterie.replication.repair.AntiEntropy;
 import coterie.replication.repair.OrdinaryLag;
 import coterie.replication.repair.RepairContext;
 import coterie.replication.repair.RepairResponder;
+import coterie.replication.repair.ReplicaCountRaiser;
 import coterie.replication.repair.Scrub;
 import coterie.replication.repair.TombstoneCollector;
 import coterie.replication.repair.TreeRebuilder;
@@ -100,7 +100,12 @@ public final class Shard {
         this.tombstoneCollector =
                 new TombstoneCollector(context, antiEntropy, prunedEntries, partitions);
         this.repairResponder = new RepairResponder(repair, antiEntropy, tombstoneCollector);
-        this.scrub = new Scrub(context, lostWritesTracker, strongShard::repairCorruptRegister, strongShard.lostRegisters());
+        this.scrub =
+                new Scrub(
+                        context,
+                        lostWritesTracker,
+                        strongShard::repairCorruptRegister,
+                        strongShard.lostRegisters());
         this.expiry = ExpiryLoop.forOrdinaryKeys(context);
         this.transfers = new Transfers(repair, partitions);
         this.reporting = new MemberReportService(context, dependencies.mailbox());
@@ -173,7 +178,14 @@ public final class Shard {
             case ReadRange range -> replica.serveRangeRead(from, range);
             case PeerRequest.Probe probe ->
                     context.reply(from, new PeerReply.Ack(probe.id(), context.epoch()));
-            case PeerRequest.AcceptLoss accept -> context.reply(from, new PeerReply.LossAccepted(accept.id(), context.epoch(), shardCount, lostWritesTracker.acceptLosses()));
+            case PeerRequest.AcceptLoss accept ->
+                    context.reply(
+                            from,
+                            new PeerReply.LossAccepted(
+                                    accept.id(),
+                                    context.epoch(),
+                                    shardCount,
+                                    lostWritesTracker.acceptLosses()));
             case ReportRequest report -> reporting.serve(from, report);
             case FeedPeerRequest<?> feed -> feeds.serve(from, feed);
             case RegisterRequest<?> register -> strongShard.serve(from, register);

@@ -83,10 +83,11 @@ final class Shards {
             onDone.run();
             return;
         }
-        get(index).post(() -> {
-            task.accept(get(index));
-            visitFrom(index + 1, task, onDone);
-        });
+        get(index)
+                .post(() -> {
+                    task.accept(get(index));
+                    visitFrom(index + 1, task, onDone);
+                });
     }
 
     void postToAll(Consumer<Shard> task) {

@@ -1,9 +1,5 @@
 package coterie.server;
 
-import coterie.storage.LossMarker;
-import coterie.storage.PendingRepair;
-import coterie.storage.codec.PendingRepairCodec;
-import coterie.storage.RecordLookup;
 import coterie.dynamodb.store.Catalog;
 import coterie.dynamodb.store.StoredItem;
 import coterie.dynamodb.table.StorageKeys;
@@ -21,11 +17,15 @@ import coterie.ring.PartitionId;
 import coterie.ring.Ring;
 import coterie.server.BackupQuorums.Choice;
 import coterie.server.BackupRows.RowCopy;
+import coterie.storage.LossMarker;
+import coterie.storage.PendingRepair;
+import coterie.storage.RecordLookup;
 import coterie.storage.ShardTable;
 import coterie.storage.StoredRecord;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
+import coterie.storage.codec.PendingRepairCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.lmdb.NativeCode;
 import coterie.storage.version.Content;
@@ -146,7 +146,12 @@ public final class BackupReader implements AutoCloseable {
     /** Collects what other keys depend on: hints, partition states, transactions and tables. */
     private void scan(LongConsumer progress) throws IOException {
         List<Choice> descriptions = new ArrayList<>();
-        try (BackupRows rows = new BackupRows(EnumSet.of(ShardTable.HINTS, ShardTable.PENDING_REPAIRS, ShardTable.REGISTERS))) {
+        try (BackupRows rows =
+                new BackupRows(
+                        EnumSet.of(
+                                ShardTable.HINTS,
+                                ShardTable.PENDING_REPAIRS,
+                                ShardTable.REGISTERS))) {
             for (BackupFile backup : backups) {
                 rows.add(backup, progress);
             }

@@ -1,6 +1,5 @@
 package coterie.server;
 
-import coterie.storage.lmdb.ShardRecovery;
 import coterie.config.FileProblem;
 import coterie.config.NodeIdentity;
 import coterie.config.Settings;
@@ -15,6 +14,7 @@ import coterie.storage.lmdb.DirectoryRejectedException;
 import coterie.storage.lmdb.DirectorySnapshot;
 import coterie.storage.lmdb.DurableFile;
 import coterie.storage.lmdb.LockedDirectory;
+import coterie.storage.lmdb.ShardRecovery;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -94,11 +94,7 @@ final class LmdbStorage implements Storage {
         return e instanceof DirectoryRejectedException
                 ? new StartException(String.valueOf(e.getMessage()), e)
                 : new StartException(
-                        "data directory "
-                                + path
-                                + " cannot be used: "
-                                + FileProblem.reason(e),
-                        e);
+                        "data directory " + path + " cannot be used: " + FileProblem.reason(e), e);
     }
 
     @Override

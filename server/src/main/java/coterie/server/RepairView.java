@@ -1,7 +1,5 @@
 package coterie.server;
 
-import java.util.Map;
-import java.util.Set;
 import coterie.http.admin.RepairStatus;
 import coterie.replication.Node;
 import coterie.replication.api.LagReport;
@@ -17,6 +15,8 @@ import coterie.storage.ShardMap;
 import coterie.storage.StorageEngine;
 import coterie.storage.merkle.TreeQuery;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;

@@ -1,14 +1,13 @@
 package coterie.server;
 
-import coterie.storage.lmdb.DataDirectory;
-import java.util.stream.IntStream;
-import coterie.storage.lmdb.ShardRecovery;
 import coterie.http.admin.NodeStatus;
 import coterie.http.document.CorruptionDocument;
 import coterie.replication.transport.ShardLoop;
 import coterie.storage.CompactionStatus;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;
+import coterie.storage.lmdb.DataDirectory;
+import coterie.storage.lmdb.ShardRecovery;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -36,7 +36,8 @@ final class ShardStores implements NodeStatus {
     private final long startedNanos = System.nanoTime();
     private volatile List<String> setAside = List.of();
 
-    ShardStores(Storage storage, Path directory, List<ShardLoop> loops, String version) throws StartException {
+    ShardStores(Storage storage, Path directory, List<ShardLoop> loops, String version)
+            throws StartException {
         this.directory = directory;
         this.storage = storage;
         this.loops = loops;
@@ -102,7 +103,10 @@ final class ShardStores implements NodeStatus {
 
     /** Lists the set-aside directories, which an operator may delete at any time. Blocks. */
     void refreshSetAside() {
-        String[] names = directory.toFile().list((_, name) -> name.startsWith(DataDirectory.CORRUPT_SHARD_PREFIX));
+        String[] names =
+                directory
+                        .toFile()
+                        .list((_, name) -> name.startsWith(DataDirectory.CORRUPT_SHARD_PREFIX));
         if (names != null) {
             setAside = Stream.of(names).sorted().toList();
         }

@@ -1,20 +1,20 @@
 package coterie.server;
 
-import java.util.concurrent.CountDownLatch;
+import coterie.http.edge.ReadinessGate;
+import coterie.replication.Node;
+import coterie.replication.strong.StrongShard;
+import coterie.storage.StorageEngine;
+import coterie.storage.lmdb.ShardRecovery;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.io.IOException;
-import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import coterie.replication.Node;
-import coterie.http.edge.ReadinessGate;
-import coterie.storage.lmdb.ShardRecovery;
-import coterie.storage.StorageEngine;
-import coterie.replication.strong.StrongShard;
-import java.util.concurrent.TimeUnit;
 
 /** Runs the {@link ShardRecovery} of each shard that stops, while the node serves. Thread-safe. */
 final class ShardWatcher {
@@ -32,7 +32,9 @@ final class ShardWatcher {
     private final ShardStores stores;
     private final List<ShardRecovery> recoveries;
     private final CountDownLatch closed = new CountDownLatch(1);
-    private final ExecutorService executor = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("shard-recovery").factory());
+    private final ExecutorService executor =
+            Executors.newSingleThreadExecutor(
+                    Thread.ofPlatform().daemon().name("shard-recovery").factory());
 
     /** For each shard, the checks that have found it stopped. */
     private final long[] stoppedChecks;
@@ -70,7 +72,8 @@ final class ShardWatcher {
         try {
             do {
                 check();
-                if (recoveries.stream().anyMatch(ShardRecovery::isRecovered) && stores.uptime().compareTo(minUptime) >= 0) {
+                if (recoveries.stream().anyMatch(ShardRecovery::isRecovered)
+                        && stores.uptime().compareTo(minUptime) >= 0) {
                     return closed.getCount() > 0;
                 }
             } while (!closed.await(CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
@@ -83,7 +86,9 @@ final class ShardWatcher {
     private void check() {
         stores.refreshSetAside();
         if (hasStartedScrub && !node.repair().scrubStatus().running()) {
-            recoveries.stream().filter(ShardRecovery::needsScrub).forEach(ShardRecovery::onScrubbed);
+            recoveries.stream()
+                    .filter(ShardRecovery::needsScrub)
+                    .forEach(ShardRecovery::onScrubbed);
         }
         for (int shard = 0; shard < recoveries.size() && !executor.isShutdown(); shard++) {
             if (recoveries.get(shard).isNeeded() && isAttemptDue(++stoppedChecks[shard])) {
@@ -98,21 +103,31 @@ final class ShardWatcher {
 
     private void attempt(int shard) {
         try {
-            recoveries.get(shard).attempt(StrongShard::expiryOfRegister, stoppedChecks[shard] >= MAX_PAUSE_CHECKS);
+            recoveries
+                    .get(shard)
+                    .attempt(
+                            StrongShard::expiryOfRegister,
+                            stoppedChecks[shard] >= MAX_PAUSE_CHECKS);
         } catch (IOException e) {
             hasFailedAttempt = true;
             if (!executor.isShutdown()) {
-                LOG.error("shard {} cannot be recovered yet, and is retried: {}", shard, e.getMessage());
+                LOG.error(
+                        "shard {} cannot be recovered yet, and is retried: {}",
+                        shard,
+                        e.getMessage());
                 LOG.debug("the recovery has failed", e);
             }
         }
     }
 
-    /** Interrupts a recovery. Returns whether it has ended, so that the directory can be unlocked. */
+    /**
+     * Interrupts a recovery. Returns whether it has ended, so that the directory can be unlocked.
+     */
     boolean stop() {
         var _ = executor.shutdownNow();
         try {
-            return executor.awaitTermination(LifecycleSteps.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            return executor.awaitTermination(
+                    LifecycleSteps.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             return false;

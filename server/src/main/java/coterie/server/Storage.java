@@ -1,11 +1,11 @@
 package coterie.server;
 
-import coterie.storage.lmdb.ShardRecovery;
 import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
 import coterie.storage.lmdb.Compactor;
 import coterie.storage.lmdb.DirectorySnapshot;
 import coterie.storage.lmdb.DurableFile;
+import coterie.storage.lmdb.ShardRecovery;
 import java.io.IOException;
 import java.util.SortedSet;
 

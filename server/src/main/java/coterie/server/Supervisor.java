@@ -1,21 +1,21 @@
 package coterie.server;
 
-import java.time.Duration;
-import java.util.concurrent.ExecutionException;
 import coterie.config.NodeIdentity;
 import coterie.config.Settings;
 import coterie.replication.transport.SimulatedNetwork;
 import coterie.ring.NodeId;
 import coterie.telemetry.Logging;
+import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a node, and restarts it within the process once a stopped shard has been recovered, so
- * that no component has to cope with storage that changes beneath it. Thread-safe.
+ * Runs a node, and restarts it within the process once a stopped shard has been recovered, so that
+ * no component has to cope with storage that changes beneath it. Thread-safe.
  */
 public final class Supervisor {
 
@@ -73,7 +73,9 @@ public final class Supervisor {
             long startedNanos = System.nanoTime();
             while (server.shardWatcher().awaitRecovery(interval) && restart()) {
                 THREADS.newThread(this::becomeReady).start();
-                interval = nextRestartInterval(interval, Duration.ofNanos(System.nanoTime() - startedNanos));
+                interval =
+                        nextRestartInterval(
+                                interval, Duration.ofNanos(System.nanoTime() - startedNanos));
                 startedNanos = System.nanoTime();
             }
         } catch (InterruptedException | ExecutionException | RuntimeException e) {
@@ -85,7 +87,11 @@ public final class Supervisor {
     static Duration nextRestartInterval(Duration interval, Duration uptime) {
         return uptime.minus(interval).compareTo(MAX_RESTART_INTERVAL) > 0
                 ? MIN_RESTART_INTERVAL
-                : Duration.ofSeconds(Math.clamp(4 * interval.toSeconds(), MIN_RESTART_INTERVAL.toSeconds(), MAX_RESTART_INTERVAL.toSeconds()));
+                : Duration.ofSeconds(
+                        Math.clamp(
+                                4 * interval.toSeconds(),
+                                MIN_RESTART_INTERVAL.toSeconds(),
+                                MAX_RESTART_INTERVAL.toSeconds()));
     }
 
     private void becomeReady() {

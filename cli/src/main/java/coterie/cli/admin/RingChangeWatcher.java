@@ -1,9 +1,5 @@
 package coterie.cli.admin;
 
-import java.util.HashSet;
-import coterie.replication.api.Losses;
-import coterie.replication.repair.ScrubStatus;
-import java.util.Set;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
@@ -13,10 +9,14 @@ import coterie.cli.output.StandardOutput;
 import coterie.http.document.ChangeDocument;
 import coterie.http.document.ClusterDocument;
 import coterie.http.document.PlanDocument;
+import coterie.replication.api.Losses;
+import coterie.replication.repair.ScrubStatus;
 import java.io.PrintStream;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -187,11 +187,20 @@ public final class RingChangeWatcher {
             return;
         }
         try {
-            Losses lost = initialNode.forAddress(member.http()).get("/v1/node/scrub").as(ScrubStatus.class).lost();
+            Losses lost =
+                    initialNode
+                            .forAddress(member.http())
+                            .get("/v1/node/scrub")
+                            .as(ScrubStatus.class)
+                            .lost();
             if (lost.count() > 0) {
                 shownLosses.add(member.id());
-                out.println((isTerminal ? "\n" : "") + member.id() + " has lost " + lost.describe()
-                        + "; the change waits if it moves them: see 'coterie accept-loss --help'");
+                out.println(
+                        (isTerminal ? "\n" : "")
+                                + member.id()
+                                + " has lost "
+                                + lost.describe()
+                                + "; the change waits if it moves them: see 'coterie accept-loss --help'");
             }
         } catch (UnreachableException | ProblemException _) {
             // The member is down or older, and 'status' has the same information.

@@ -1,6 +1,5 @@
 package coterie.cli.admin;
 
-import coterie.replication.api.Losses;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
@@ -10,6 +9,7 @@ import coterie.cli.options.ClientOptions;
 import coterie.cli.output.StandardOutput;
 import coterie.http.document.CorruptionDocument;
 import coterie.http.document.NodeDocument;
+import coterie.replication.api.Losses;
 import coterie.replication.repair.ScrubStatus;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -135,7 +135,12 @@ public final class ScrubCommand implements Subcommand {
                 changedNanos = System.nanoTime();
             } else if (System.nanoTime() - changedNanos >= repairTimeout.toNanos()) {
                 Losses lost = report == null ? Losses.NONE : scrubStatus(report).lost();
-                throw new ProblemException("failed: " + id + " " + problem + (lost.count() == 0 ? "" : "; it " + describe(lost)));
+                throw new ProblemException(
+                        "failed: "
+                                + id
+                                + " "
+                                + problem
+                                + (lost.count() == 0 ? "" : "; it " + describe(lost)));
             }
             Thread.sleep(POLL_INTERVAL);
         }

@@ -1,11 +1,11 @@
 package coterie.cli.monitor;
 
-import coterie.replication.repair.ScrubStatus;
 import coterie.cli.output.TextTable;
 import coterie.http.document.HintsDocument;
 import coterie.http.document.NodeDocument;
 import coterie.http.document.NodeDocument.AntiEntropy;
 import coterie.http.document.NodeDocument.Strong;
+import coterie.replication.repair.ScrubStatus;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,15 +1,12 @@
 package coterie.cli.monitor;
 
-import coterie.cli.api.AdminDocuments;
-import coterie.cli.command.DurationConverter;
-import org.jspecify.annotations.Nullable;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.nio.charset.StandardCharsets;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import picocli.CommandLine.Option;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import coterie.cli.api.AdminDocuments;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
+import coterie.cli.command.DurationConverter;
 import coterie.cli.options.DocumentCommand;
 import coterie.cli.output.PlanText;
 import coterie.cli.output.ProgressText;
@@ -20,6 +17,7 @@ import coterie.http.document.ClusterDocument;
 import coterie.http.document.ClusterDocument.Member;
 import coterie.http.document.ClusterDocument.Transfer;
 import coterie.http.document.NodeDocument;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +25,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 @Command(
         name = "status",

@@ -47,9 +47,14 @@ public final class AcceptLossCommand implements Subcommand {
 
     @Override
     public Integer call() {
-        Accepted accepted = client.client()
-                .request("POST", "/v1/cluster/accept-loss?epoch=" + epoch, Map.of(), new byte[0])
-                .as(Accepted.class);
+        Accepted accepted =
+                client.client()
+                        .request(
+                                "POST",
+                                "/v1/cluster/accept-loss?epoch=" + epoch,
+                                Map.of(),
+                                new byte[0])
+                        .as(Accepted.class);
         try (StandardOutput console = new StandardOutput()) {
             console.line("accepted; 'status' shows the partitions that remain to be fetched");
         }

@@ -1,6 +1,5 @@
 package coterie.http.admin;
 
-import coterie.replication.repair.ScrubStatus;
 import coterie.advice.WriteSample;
 import coterie.console.MemberReports;
 import coterie.console.SafetyReport;
@@ -12,6 +11,7 @@ import coterie.replication.api.Health;
 import coterie.replication.api.LagReport;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.membership.ClusterView;
+import coterie.replication.repair.ScrubStatus;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -103,11 +103,14 @@ public record LocalReports(
         repairStatus.collectRepairState(repairState::complete);
         repairStatus.reportLag(lag::complete);
         return CompletableFuture.allOf(storage, repairState, lag, uncopied)
-                .thenApply(_ -> safety(storage.join(), repairState.join(), lag.join(), uncopied.join()));
+                .thenApply(_ ->
+                        safety(storage.join(), repairState.join(), lag.join(), uncopied.join()));
     }
 
     private SafetyReport safety(
-            List<StorageStatistics> storage, RepairStatus.RepairState repairState, LagReport lag,
+            List<StorageStatistics> storage,
+            RepairStatus.RepairState repairState,
+            LagReport lag,
             Map<String, Set<Integer>> uncopied) {
         Map<Integer, Long> verifiedAtMillis = new TreeMap<>();
         repairState

@@ -49,7 +49,11 @@ public final class MemberRoutes {
     private final NodeStatus status;
     private final RepairStatus repair;
 
-    public MemberRoutes(ClusterView cluster, MetadataProposer proposer, NodeStatus status, RepairStatus repair) {
+    public MemberRoutes(
+            ClusterView cluster,
+            MetadataProposer proposer,
+            NodeStatus status,
+            RepairStatus repair) {
         this.repair = repair;
         this.cluster = cluster;
         this.proposer = proposer;
@@ -227,7 +231,12 @@ public final class MemberRoutes {
         Command.AcceptLoss accept = new Command.AcceptLoss(new Epoch(Long.parseLong(epoch)));
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
         Consumer<ClusterMetadata> acceptOrdinary =
-                state -> repair.acceptLosses(timeoutNanos, hadLoss -> exchange.runOnEventLoop(() -> respondToAcceptance(exchange, state, hadLoss)));
+                state ->
+                        repair.acceptLosses(
+                                timeoutNanos,
+                                hadLoss ->
+                                        exchange.runOnEventLoop(() ->
+                                                respondToAcceptance(exchange, state, hadLoss)));
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
@@ -235,19 +244,26 @@ public final class MemberRoutes {
                     rejectBody(body, "accept-loss");
                     ClusterMetadata state = cluster.metadata();
                     // Only strong keys need the metadata log, which also rejects a wrong epoch.
-                    if (state.strong().isInUse() || !accept.at().equals(state.membership().epoch())) {
-                        proposer.propose(exchange, accept, timeoutNanos, "every key", acceptOrdinary);
+                    if (state.strong().isInUse()
+                            || !accept.at().equals(state.membership().epoch())) {
+                        proposer.propose(
+                                exchange, accept, timeoutNanos, "every key", acceptOrdinary);
                     } else {
-                        exchange.telemetry().auditProposal(accept, () -> acceptOrdinary.accept(state));
+                        exchange.telemetry()
+                                .auditProposal(accept, () -> acceptOrdinary.accept(state));
                     }
                 });
     }
 
-    private static void respondToAcceptance(HttpExchange exchange, ClusterMetadata state, boolean hadLoss) {
+    private static void respondToAcceptance(
+            HttpExchange exchange, ClusterMetadata state, boolean hadLoss) {
         if (hadLoss || state.strong().isInUse()) {
             exchange.sendJson(202, Map.of("epoch", state.membership().epoch().value()));
         } else {
-            exchange.sendProblem(Problem.of(ProblemCode.CONFLICT, "this cluster has never had strong keys, and no member reports lost data"));
+            exchange.sendProblem(
+                    Problem.of(
+                            ProblemCode.CONFLICT,
+                            "this cluster has never had strong keys, and no member reports lost data"));
         }
     }
 

@@ -167,7 +167,8 @@ public final class NodeRoutes {
     /** Returns the node's statistics. */
     public void node(HttpExchange exchange) {
         status.storage(shards ->
-                repairRoutes.refresh(exchange, () -> exchange.sendJson(200, node(exchange, shards))));
+                repairRoutes.refresh(
+                        exchange, () -> exchange.sendJson(200, node(exchange, shards))));
     }
 
     private NodeDocument node(HttpExchange exchange, List<StorageStatistics> shards) {

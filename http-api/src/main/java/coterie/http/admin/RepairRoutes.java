@@ -1,9 +1,5 @@
 package coterie.http.admin;
 
-import coterie.replication.membership.metadata.Credential;
-import coterie.replication.membership.metadata.Grant;
-import java.util.ArrayList;
-import coterie.replication.safety.MemberSafety;
 import coterie.console.RegionStatus;
 import coterie.http.document.HintsDocument;
 import coterie.http.document.HintsDocument.Unverified;
@@ -11,12 +7,16 @@ import coterie.http.document.NodeDocument;
 import coterie.http.edge.HttpExchange;
 import coterie.replication.membership.ClusterChanges;
 import coterie.replication.membership.ClusterView;
+import coterie.replication.membership.metadata.Credential;
+import coterie.replication.membership.metadata.Grant;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
+import coterie.replication.safety.MemberSafety;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import coterie.telemetry.Meters;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

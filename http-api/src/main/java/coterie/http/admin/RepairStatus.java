@@ -1,7 +1,5 @@
 package coterie.http.admin;
 
-import java.util.Map;
-import java.util.Set;
 import coterie.replication.api.LagReport;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.PeerRepairStatus;
@@ -10,6 +8,8 @@ import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;

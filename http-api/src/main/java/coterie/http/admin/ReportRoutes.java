@@ -1,6 +1,5 @@
 package coterie.http.admin;
 
-import coterie.replication.safety.ClusterSafety;
 import coterie.advice.Advice;
 import coterie.advice.FaultTolerance;
 import coterie.console.MemberReports;
@@ -18,6 +17,7 @@ import coterie.replication.api.BucketProperties;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.membership.metadata.Grant;
+import coterie.replication.safety.ClusterSafety;
 import coterie.ring.NodeId;
 import io.vertx.core.WorkerExecutor;
 import java.util.ArrayList;

@@ -1,6 +1,5 @@
 package coterie.http.admin;
 
-import coterie.replication.api.Losses;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -9,6 +8,7 @@ import coterie.http.FakeRepairStatus;
 import coterie.http.RawClient;
 import coterie.replication.api.Lag;
 import coterie.replication.api.LagReport;
+import coterie.replication.api.Losses;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
@@ -232,7 +232,9 @@ class RepairRoutesTest {
     void lostKeyIsNamedAndAtRiskUntilItIsAcceptedInAClusterWithoutStrongKeys() {
         Losses lost = new Losses(1, List.of("b/k"), List.of(), List.of());
         api.repair.scrub = new ScrubStatus(false, 1, 90, 1, 0, 5_000, true, lost);
-        String accept = "/v1/cluster/accept-loss?epoch=" + api.request("GET", "/v1/cluster").json().get("epoch");
+        String accept =
+                "/v1/cluster/accept-loss?epoch="
+                        + api.request("GET", "/v1/cluster").json().get("epoch");
 
         assertThat(api.request("GET", "/v1/node").text()).contains("\"b/k\"");
         assertThat(api.request("GET", "/v1/cluster/safety").text())

@@ -1,10 +1,10 @@
 package coterie.replication.quorum;
 
-import coterie.replication.api.Lag;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.GetRequest;
+import coterie.replication.api.Lag;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;

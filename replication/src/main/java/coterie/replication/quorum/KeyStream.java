@@ -218,7 +218,9 @@ final class KeyStream {
     private boolean tryBypass(boolean hasMissedProbe) {
         NodeId node = Objects.requireNonNull(replica);
         boolean isStalled =
-                hasMissedProbe || !shard.isResponsive(node) || (wasRejected && (isStuck() || !shard.peers().isAvailable(node)));
+                hasMissedProbe
+                        || !shard.isResponsive(node)
+                        || (wasRejected && (isStuck() || !shard.peers().isAvailable(node)));
         if (listing.mayContinueWith(group.plan, group.responses(), isStalled)) {
             // It can still replace a replica that fails later.
             group.spares.add(leaveReplica());

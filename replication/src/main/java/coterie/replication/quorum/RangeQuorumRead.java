@@ -312,7 +312,9 @@ final class RangeQuorumRead extends Operation<Failure>
     public void onRejected(NodeId from, PeerReply.Refused rejection) {
         boolean _ = shard().fetchRingIfNewer(from, rejection);
         if (rejection.reason() == PeerReply.Reason.DATA_LOST) {
-            finish(round.withState(from, ReplicaState.DATA_LOST).quorumNotMet(Failure.Outcome.NOTHING_DONE));
+            finish(
+                    round.withState(from, ReplicaState.DATA_LOST)
+                            .quorumNotMet(Failure.Outcome.NOTHING_DONE));
             return;
         }
         switch (rejection.reason()) {

@@ -84,7 +84,12 @@ final class ReadBeforeWrite {
         }
         Consumer<ReadOutcome> onRead = onSuccess(read -> supersede(read.siblings(), listener));
         if (quorum.kind() == Quorum.Kind.SESSION) {
-            coordinator.newRead(request.precedingRead(null, quorum, request.timeoutNanos()), readQuorum, onRead).startIgnoringLoss();
+            coordinator
+                    .newRead(
+                            request.precedingRead(null, quorum, request.timeoutNanos()),
+                            readQuorum,
+                            onRead)
+                    .startIgnoringLoss();
         } else {
             // The write needs only W, so a read that misses R must leave it time.
             coordinator

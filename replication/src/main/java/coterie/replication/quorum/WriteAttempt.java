@@ -50,6 +50,8 @@ final class WriteAttempt {
 
     interface Listener {
         /**
+         * Called once.
+         *
          * @param outcome null if the write was withdrawn, because the storage was late
          */
         void onEnded(@Nullable WriteOutcome outcome);

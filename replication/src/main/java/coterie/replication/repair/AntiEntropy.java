@@ -1,6 +1,5 @@
 package coterie.replication.repair;
 
-import coterie.storage.LossMarker;
 import coterie.replication.repair.hint.DroppedHintRepair;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
@@ -9,6 +8,7 @@ import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Replicas;
+import coterie.storage.LossMarker;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.merkle.TreeQuery;
@@ -405,7 +405,8 @@ public final class AntiEntropy {
                 && shard.engine().pendingRepairs().keySet().stream()
                         .noneMatch(pendingRepair ->
                                 pendingRepair.reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS
-                                || LossMarker.ofPeer(pendingRepair.peer()) == LossMarker.LOCAL_COPIES);
+                                        || LossMarker.ofPeer(pendingRepair.peer())
+                                                == LossMarker.LOCAL_COPIES);
     }
 
     /** The progress of the latest round. Thread-safe. */

@@ -1,13 +1,13 @@
 package coterie.replication.repair;
 
-import java.util.function.Consumer;
-import coterie.ring.NodeId;
 import coterie.replication.shard.Operation;
-import coterie.ring.PartitionId;
-import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.storage.ShardMap;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * Tells every shard of every member to give up its lost keys and ranges. A member that does not
@@ -23,9 +23,10 @@ public final class LossAcceptance extends Operation<Boolean> {
 
     public void start() {
         armDeadline();
-        List<NodeId> members = shard().rings().metadata().membership().states().keySet().stream()
-                .filter(shard().rings().topology()::hasMember)
-                .toList();
+        List<NodeId> members =
+                shard().rings().metadata().membership().states().keySet().stream()
+                        .filter(shard().rings().topology()::hasMember)
+                        .toList();
         pendingCalls = members.size();
         members.forEach(member -> send(member, shard().rings().readRing().partitioner().all()));
     }
@@ -44,7 +45,11 @@ public final class LossAcceptance extends Operation<Boolean> {
                     hadLoss |= reply.hadLoss();
                     ShardMap shards = new ShardMap(reply.shardCount());
                     int done = shards.shardOf(remaining.getFirst());
-                    send(member, remaining.stream().filter(partition -> shards.shardOf(partition) != done).toList());
+                    send(
+                            member,
+                            remaining.stream()
+                                    .filter(partition -> shards.shardOf(partition) != done)
+                                    .toList());
                 },
                 _ -> send(member, List.of()));
     }

@@ -1,7 +1,5 @@
 package coterie.replication.repair;
 
-import coterie.ring.PartitionId;
-import coterie.ring.Replicas;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
@@ -11,6 +9,8 @@ import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.HashRange;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.Replicas;
 import coterie.storage.ExpectedVersion;
 import coterie.storage.Purge;
 import coterie.storage.RecordLookup;
@@ -71,7 +71,11 @@ public final class RepairResponder {
                             .counterCompactor()
                             .serve(fold, reply -> shard.reply(from, reply));
             case RepairRequest.IsWhole query -> {
-                boolean isWhole = !repairContext.lostWritesTracker().lostRanges().lacksRecords(query.partition());
+                boolean isWhole =
+                        !repairContext
+                                .lostWritesTracker()
+                                .lostRanges()
+                                .lacksRecords(query.partition());
                 shard.reply(from, new RepairReply.Verified(query.id(), shard.epoch(), isWhole));
             }
             case RepairRequest.VerifiedWithAll query -> {

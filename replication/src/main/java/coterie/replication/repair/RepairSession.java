@@ -152,7 +152,8 @@ public final class RepairSession {
         static Outcome of(PeerReply.Reason reason) {
             return switch (reason) {
                 case OVERLOADED, EXPIRED, NOT_READY -> NOT_COMPARABLE;
-                case UNSUPPORTED, FULL, STORAGE_FAILED, MISDIRECTED, OTHER_EPOCH, DATA_LOST -> REFUSED;
+                case UNSUPPORTED, FULL, STORAGE_FAILED, MISDIRECTED, OTHER_EPOCH, DATA_LOST ->
+                        REFUSED;
             };
         }
     }

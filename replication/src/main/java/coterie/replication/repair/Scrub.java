@@ -1,6 +1,5 @@
 package coterie.replication.repair;
 
-import java.util.List;
 import coterie.replication.api.Losses;
 import coterie.replication.quorum.replica.LostWritesTracker;
 import coterie.replication.shard.CorruptKeys;
@@ -15,6 +14,7 @@ import coterie.storage.table.RowKeys;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -73,7 +73,10 @@ public final class Scrub {
      * @param repairRegister starts the repair of a strong key
      */
     public Scrub(
-            ShardContext shard, LostWritesTracker lostWritesTracker, Consumer<Key> repairRegister, CorruptKeys lostRegisters) {
+            ShardContext shard,
+            LostWritesTracker lostWritesTracker,
+            Consumer<Key> repairRegister,
+            CorruptKeys lostRegisters) {
         this.lostRegisters = lostRegisters;
         this.shard = shard;
         this.lostWritesTracker = lostWritesTracker;
@@ -85,7 +88,8 @@ public final class Scrub {
                                         .readRegister(
                                                 key,
                                                 (_, row) -> {
-                                                    if (row instanceof RegisterRow.Corrupt && !lostRegisters.contains(key)) {
+                                                    if (row instanceof RegisterRow.Corrupt
+                                                            && !lostRegisters.contains(key)) {
                                                         repairRegister.accept(key);
                                                     } else {
                                                         onWhole.run();
@@ -256,6 +260,13 @@ public final class Scrub {
                         + lostWritesTracker.corruptRecords().count(),
                 finishedAtMillis,
                 shard.engine().hasAllChecksums(),
-                lostWritesTracker.losses().plus(new Losses(lostRegisters.count(), List.of(), lostRegisters.names(), List.of())));
+                lostWritesTracker
+                        .losses()
+                        .plus(
+                                new Losses(
+                                        lostRegisters.count(),
+                                        List.of(),
+                                        lostRegisters.names(),
+                                        List.of())));
     }
 }

@@ -35,7 +35,15 @@ public record ScrubStatus(
 
     /** See {@link Losses#namingOnly}. */
     public ScrubStatus namingOnly(Predicate<String> buckets) {
-        return new ScrubStatus(running, passes, rows, corrupt, unrepaired, finishedAtMillis, hasAllChecksums, lost.namingOnly(buckets));
+        return new ScrubStatus(
+                running,
+                passes,
+                rows,
+                corrupt,
+                unrepaired,
+                finishedAtMillis,
+                hasAllChecksums,
+                lost.namingOnly(buckets));
     }
 
     /** Combines the statuses of two shards. */

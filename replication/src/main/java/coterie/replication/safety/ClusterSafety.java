@@ -1,25 +1,25 @@
 package coterie.replication.safety;
 
-import java.util.ArrayList;
 import coterie.replication.api.BucketProperties;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import java.util.Comparator;
-import java.util.function.Function;
+import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Health;
 import coterie.replication.api.Lag;
 import coterie.replication.api.LagReport;
-import java.util.List;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.ring.Member;
 import coterie.ring.NodeId;
-import org.jspecify.annotations.Nullable;
 import coterie.ring.PartitionId;
-import coterie.replication.api.Failure.ReplicaState;
 import coterie.ring.Ring;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import coterie.ring.Member;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Assesses the cluster from its members' reports. The verdict is that of the worst finding. */
 public final class ClusterSafety {
@@ -208,7 +208,7 @@ public final class ClusterSafety {
             List<NodeId> replicas = partition.first(n);
             if (2 * partition.countHealthy(replicas) <= n) {
                 withoutMajority++;
-                replicas.stream().filter(partition.missing::contains).forEach(missing::add);
+                missing.addAll(replicas.stream().filter(partition.missing::contains).toList());
             }
         }
         if (withoutMajority > 0) {
@@ -259,7 +259,7 @@ public final class ClusterSafety {
                 lags().stream()
                         .filter(lag -> lag.kind() == kind)
                         .map(lag -> new NodeId(lag.member()))
-                        .filter(reports::containsKey)
+                        .filter(reporter -> reports.containsKey(reporter))
                         .toList();
         if (!members.isEmpty()) {
             findings.add(new Finding.Lagging(kind, members));

@@ -2,8 +2,8 @@ package coterie.replication.safety;
 
 import coterie.replication.api.Health;
 import coterie.replication.api.Lag;
-import java.util.List;
 import coterie.ring.NodeId;
+import java.util.List;
 
 /** A reason for a verdict. */
 public sealed interface Finding {

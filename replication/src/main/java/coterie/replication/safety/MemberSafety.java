@@ -1,15 +1,15 @@
 package coterie.replication.safety;
 
-import coterie.replication.membership.ClockStatus;
-import java.util.Collection;
 import coterie.replication.api.Health;
 import coterie.replication.api.LagReport;
-import java.util.List;
-import java.util.Map;
+import coterie.replication.api.StrongStatus;
+import coterie.replication.membership.ClockStatus;
 import coterie.ring.NodeId;
 import coterie.storage.PendingRepair;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import coterie.replication.api.StrongStatus;
 import java.util.TreeMap;
 import java.util.TreeSet;
 

@@ -1,7 +1,7 @@
 package coterie.replication.strong;
 
-import coterie.replication.shard.CorruptKeys;
 import coterie.replication.api.Health;
+import coterie.replication.shard.CorruptKeys;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.Acceptor;
@@ -252,13 +252,17 @@ final class RegisterRepair {
 
     private void checkForLoss(Key key, Runnable onRepairable) {
         AcceptorSet acceptors = StrongPlacement.acceptorSet(shard, key);
-        readReplicas(key, AcceptorRequest.Read.WITHOUT_VALUE, replies -> {
-            if (replies.stream().filter(AcceptorReply.CurrentState::isComplete).count() >= acceptors.majority()) {
-                onRepairable.run();
-            } else if (replies.size() == acceptors.members().size()) {
-                boolean _ = lost.add(key);
-            }
-        });
+        readReplicas(
+                key,
+                AcceptorRequest.Read.WITHOUT_VALUE,
+                replies -> {
+                    if (replies.stream().filter(AcceptorReply.CurrentState::isComplete).count()
+                            >= acceptors.majority()) {
+                        onRepairable.run();
+                    } else if (replies.size() == acceptors.members().size()) {
+                        boolean _ = lost.add(key);
+                    }
+                });
     }
 
     /** Records a corrupt register as lost if its replicas cannot repair it. */

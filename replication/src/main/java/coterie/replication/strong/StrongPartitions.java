@@ -133,7 +133,10 @@ final class StrongPartitions {
 
     /** Gives up once a later lookup has begun, which may have found a later loss. */
     private <T> void updateUntilDurable(
-            PartitionId partition, long lookup, RegisterRowUpdate<T> update, Consumer<T> onDurable) {
+            PartitionId partition,
+            long lookup,
+            RegisterRowUpdate<T> update,
+            Consumer<T> onDurable) {
         if (lookup != diskIdLookups) {
             return;
         }

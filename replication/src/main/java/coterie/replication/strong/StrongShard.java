@@ -1,6 +1,5 @@
 package coterie.replication.strong;
 
-import coterie.replication.shard.CorruptKeys;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Lag;
 import coterie.replication.api.ListOutcome;
@@ -15,6 +14,7 @@ import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.quorum.ListOperation;
 import coterie.replication.quorum.RangeOperation;
+import coterie.replication.shard.CorruptKeys;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ExpiryLoop;
 import coterie.replication.shard.ShardContext;

@@ -1,10 +1,10 @@
 package coterie.replication.repair;
 
-import coterie.replication.shard.CorruptKeys;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import coterie.replication.ShardFixture;
+import coterie.replication.shard.CorruptKeys;
 import coterie.storage.ShardTable;
 import coterie.storage.version.Content;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,7 +30,12 @@ class ScrubTest {
                     ShardFixture.key(i),
                     ShardFixture.siblingsWithCounter(1, new Content("a/b", new byte[VALUE_BYTES])));
         }
-        Scrub scrub = new Scrub(fixture.n1().context(), fixture.n1().lostWritesTracker(), _ -> {}, new CorruptKeys(fixture.n1().context().environment(), (_, _) -> {}));
+        Scrub scrub =
+                new Scrub(
+                        fixture.n1().context(),
+                        fixture.n1().lostWritesTracker(),
+                        _ -> {},
+                        new CorruptKeys(fixture.n1().context().environment(), (_, _) -> {}));
         simulateSecond(fixture, requestsPerSecond);
         simulateSecond(fixture, requestsPerSecond);
         scrub.start();

@@ -1,49 +1,49 @@
 package coterie.replication.strong;
 
-import coterie.replication.membership.metadata.ClusterVersion;
-import java.util.ArrayList;
-import org.junit.jupiter.api.BeforeEach;
-import coterie.replication.membership.metadata.Command;
-import java.util.function.Consumer;
-import coterie.storage.version.Content;
-import coterie.replication.shard.CorruptKeys;
-import org.junit.jupiter.params.provider.CsvSource;
+import static coterie.replication.strong.StrongScriptedCluster.TIMEOUT_NANOS;
+import static coterie.replication.strong.StrongScriptedCluster.awaitOutcome;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.ShardFixture;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
-import java.io.IOException;
-import java.util.stream.IntStream;
-import coterie.ring.Key;
-import coterie.storage.codec.KeyCodec;
 import coterie.replication.api.KeyValueStore;
-import java.util.List;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.Losses;
-import coterie.ring.NodeId;
-import org.junit.jupiter.params.ParameterizedTest;
-import coterie.ring.PartitionId;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReadOutcome;
-import coterie.replication.api.ReplicaCount;
-import coterie.ring.RingChange;
-import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.ScrubStatus;
-import coterie.replication.ShardFixture;
+import coterie.replication.shard.CorruptKeys;
+import coterie.replication.testkit.ScriptedCluster;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.RingChange;
 import coterie.storage.ShardTable;
+import coterie.storage.codec.KeyCodec;
 import coterie.storage.testkit.SimulatedDisk;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import coterie.replication.api.WriteOutcome;
-import static coterie.replication.strong.StrongScriptedCluster.TIMEOUT_NANOS;
-import static coterie.replication.strong.StrongScriptedCluster.awaitOutcome;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Tests that corruption of an only copy is never silent, and how such a loss ends. */
 class LostDataTest {
@@ -52,7 +52,10 @@ class LostDataTest {
 
     private final ScriptedCluster cluster = new ScriptedCluster(3, 4);
     private final PartitionId partition = cluster.membership().ring().partitioner().of(KEY);
-    private final List<String> nodes = ScriptedCluster.primaries(cluster.membership().ring(), KEY, 3).stream().map(NodeId::value).toList();
+    private final List<String> nodes =
+            ScriptedCluster.primaries(cluster.membership().ring(), KEY, 3).stream()
+                    .map(NodeId::value)
+                    .toList();
     private final String owner = nodes.getFirst();
 
     private static Key key(int number) {
@@ -61,7 +64,8 @@ class LostDataTest {
 
     @BeforeEach
     void verifyTheNewCluster() {
-        cluster.applyMetadata(new Command.Upgrade(ClusterVersion.LATEST, cluster.membership().epoch()));
+        cluster.applyMetadata(
+                new Command.Upgrade(ClusterVersion.LATEST, cluster.membership().epoch()));
         cluster.advanceMillis(5_000);
     }
 
@@ -76,13 +80,26 @@ class LostDataTest {
     }
 
     private void put(Key key, Value value, int n, Quorum.Kind kind) {
-        WriteOutcome outcome = await(done -> store().put(new PutRequest(key, value, null, n == 3 ? null : n, null, kind, TIMEOUT_NANOS), done));
+        WriteOutcome outcome =
+                await(done ->
+                        store().put(
+                                        new PutRequest(
+                                                key,
+                                                value,
+                                                null,
+                                                n == 3 ? null : n,
+                                                null,
+                                                kind,
+                                                TIMEOUT_NANOS),
+                                        done));
         assertThat(outcome).isInstanceOf(WriteOutcome.Written.class);
         cluster.advanceMillis(20);
     }
 
     private String get(Key key, int n, Quorum.Kind kind) {
-        ReadOutcome outcome = await(done -> store().get(new GetRequest(key, null, n, null, kind, TIMEOUT_NANOS), done));
+        ReadOutcome outcome =
+                await(done ->
+                        store().get(new GetRequest(key, null, n, null, kind, TIMEOUT_NANOS), done));
         return describe(outcome);
     }
 
@@ -91,7 +108,23 @@ class LostDataTest {
     }
 
     private String range(int n) {
-        RangeOutcome outcome = await(done -> store().range(new RangeRequest("b@", partition, "c/".getBytes(UTF_8), null, null, false, 10, 10_000, n, null, null, TIMEOUT_NANOS), done));
+        RangeOutcome outcome =
+                await(done ->
+                        store().range(
+                                        new RangeRequest(
+                                                "b@",
+                                                partition,
+                                                "c/".getBytes(UTF_8),
+                                                null,
+                                                null,
+                                                false,
+                                                10,
+                                                10_000,
+                                                n,
+                                                null,
+                                                null,
+                                                TIMEOUT_NANOS),
+                                        done));
         return describe(outcome);
     }
 
@@ -133,7 +166,9 @@ class LostDataTest {
     }
 
     private void acceptLoss() {
-        Boolean hadLoss = await(done -> cluster.node(nodes.getLast()).repair().acceptLosses(TIMEOUT_NANOS, done));
+        Boolean hadLoss =
+                await(done ->
+                        cluster.node(nodes.getLast()).repair().acceptLosses(TIMEOUT_NANOS, done));
         assertThat(hadLoss).isTrue();
         assertNoLossRemains();
     }
@@ -156,7 +191,11 @@ class LostDataTest {
         assertThat(status().lost().keys()).containsExactly(KEY.toString());
         assertThat(status().unrepaired()).isZero();
         assertThat(get(key(1), n, Quorum.Kind.STRICT)).isEqualTo("absent");
-        ListOutcome listing = await(done -> store().list(new ListRequest("b@", new byte[0], null, 10, TIMEOUT_NANOS), done));
+        ListOutcome listing =
+                await(done ->
+                        store().list(
+                                        new ListRequest("b@", new byte[0], null, 10, TIMEOUT_NANOS),
+                                        done));
         assertThat(((ListOutcome.Listed) listing).keys()).containsExactly(KEY.bytes());
 
         acceptLoss();
@@ -180,7 +219,8 @@ class LostDataTest {
     @Test
     @Tag("ci")
     void moreLostKeysThanAreTrackedAllFailAndAreAllAccepted() {
-        List<Key> keys = IntStream.range(0, CorruptKeys.CAPACITY + 50).mapToObj(LostDataTest::key).toList();
+        List<Key> keys =
+                IntStream.range(0, CorruptKeys.CAPACITY + 50).mapToObj(LostDataTest::key).toList();
         keys.forEach(key -> cluster.store(owner, key, ShardFixture.siblingsWithCounter(1), 1));
         cluster.advanceMillis(30_000);
         keys.forEach(key -> cluster.corrupt(owner, key));

@@ -425,7 +425,13 @@ class HandshakeTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, V0_1, V0_2", "3, V0_2, V0_3", "11, V0_3, V0_4", "27, V0_4, V0_5", "59, V0_5, V0_6"})
+    @CsvSource({
+        "0, V0_1, V0_2",
+        "3, V0_2, V0_3",
+        "11, V0_3, V0_4",
+        "27, V0_4, V0_5",
+        "59, V0_5, V0_6"
+    })
     void rejectsOlderReleaseOnceTheClusterRequiresANewerVersion(
             byte featureBits, ClusterVersion peerVersion, ClusterVersion newer) throws Exception {
         String hello = HexFormat.of().formatHex(helloOf(fixture.settings(N2)));

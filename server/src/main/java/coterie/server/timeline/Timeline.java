@@ -1,6 +1,5 @@
 package coterie.server.timeline;
 
-import coterie.storage.PendingRepair;
 import coterie.replication.Node;
 import coterie.replication.api.Health;
 import coterie.replication.membership.MetadataLog;
@@ -9,6 +8,7 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.ShardDependencies;
 import coterie.ring.NodeId;
+import coterie.storage.PendingRepair;
 import coterie.telemetry.Logging;
 import java.nio.file.Path;
 import java.util.List;

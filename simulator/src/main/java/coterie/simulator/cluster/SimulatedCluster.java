@@ -1,7 +1,7 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.NodeRepair;
 import coterie.consensus.Snapshot;
+import coterie.replication.NodeRepair;
 import coterie.replication.membership.BootstrapSnapshot;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.HostPort;

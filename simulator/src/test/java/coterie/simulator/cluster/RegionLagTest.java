@@ -267,7 +267,8 @@ class RegionLagTest {
                 assertThat(strongKeys)
                         .as("%s: strong keys", name)
                         .allMatch(key ->
-                                region.stream().anyMatch(machine -> hasStrongValue(machine, key(key))));
+                                region.stream()
+                                        .anyMatch(machine -> hasStrongValue(machine, key(key))));
             }
             cluster.network().heal();
         }

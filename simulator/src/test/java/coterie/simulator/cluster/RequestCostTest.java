@@ -13,7 +13,6 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.simulator.cluster.SteadyLoad.Request;
 import coterie.simulator.cluster.SteadyLoad.Sample;
-import coterie.simulator.cluster.SteadyLoad.Type;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -75,7 +74,7 @@ class RequestCostTest implements Interceptor {
     }
 
     /** Returns a request for a new key, through the node at this place of its preference list. */
-    private Request prepare(Type type, Quorum.Kind kind, int place) {
+    private Request prepare(SteadyLoad.Type type, Quorum.Kind kind, int place) {
         Key key = Key.of(SteadyLoad.BUCKET, ("k" + keyCount++).getBytes(UTF_8));
         Request request =
                 new Request(type, kind, key, cluster.primaries(key, place + 1).get(place), 0);
@@ -110,16 +109,16 @@ class RequestCostTest implements Interceptor {
     void noRequestCostsMoreThanItsProtocolNeeds(int nodes) {
         start(nodes);
         List<String> excesses = new ArrayList<>();
-        for (Type type : Type.values()) {
+        for (SteadyLoad.Type type : SteadyLoad.Type.values()) {
             for (Quorum.Kind kind : type.kinds()) {
                 for (int place = 0; place < Math.min(nodes, N + 1); place++) {
                     Request request = prepare(type, kind, place);
                     long syncs = measure(List.of(request));
                     if (calls.size() > neededCalls(request, place)
                             || replies > calls.size()
-                            || syncs > N * writeRounds(type)) {
+                            || syncs > (long) N * writeRounds(type)) {
                         excesses.add(
-                                "%s: %s, %d replies, %d syncs"
+                                "%s: %s, %s replies, %s syncs"
                                         .formatted(request, calls, replies, syncs));
                     }
                 }
@@ -129,8 +128,8 @@ class RequestCostTest implements Interceptor {
     }
 
     /** How often all replicas must sync. A new strong key needs both phases of Paxos. */
-    private static int writeRounds(Type type) {
-        if (type == Type.STRONG_PUT || type == Type.STRONG_PUT_WITH_ID) {
+    private static int writeRounds(SteadyLoad.Type type) {
+        if (type == SteadyLoad.Type.STRONG_PUT || type == SteadyLoad.Type.STRONG_PUT_WITH_ID) {
             return 2;
         }
         return type.isOrdinaryWrite() || type.isStrongWrite() ? 1 : 0;
@@ -166,7 +165,10 @@ class RequestCostTest implements Interceptor {
     void concurrentForwardedWritesShareOneProbe() {
         start(8);
 
-        var _ = measure(Collections.nCopies(10, prepare(Type.PUT, Quorum.Kind.SLOPPY, N)));
+        var _ =
+                measure(
+                        Collections.nCopies(
+                                10, prepare(SteadyLoad.Type.PUT, Quorum.Kind.SLOPPY, N)));
 
         assertThat(calls).filteredOn("ForwardWrite"::equals).hasSize(10);
         assertThat(calls).filteredOn("Probe"::equals).hasSizeLessThanOrEqualTo(1);

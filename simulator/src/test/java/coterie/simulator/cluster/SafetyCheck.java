@@ -1,47 +1,47 @@
 package coterie.simulator.cluster;
 
-import java.util.ArrayList;
-import coterie.replication.api.BucketProperties;
-import coterie.replication.membership.ClockStatus;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.safety.ClusterSafety;
-import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.storage.version.Content;
-import coterie.ring.Epoch;
-import coterie.replication.api.Health;
-import coterie.replication.shard.HintSettings;
-import java.util.stream.IntStream;
-import coterie.ring.Key;
-import coterie.replication.api.Lag;
-import coterie.replication.api.LagReport;
-import java.util.List;
-import java.util.Map;
-import coterie.replication.safety.MemberSafety;
-import coterie.ring.NodeId;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import coterie.storage.PendingRepair;
-import coterie.replication.api.PutRequest;
-import coterie.replication.api.Quorum;
-import coterie.replication.shard.RepairSettings;
-import coterie.replication.api.ReplicaCount;
-import java.util.Set;
-import coterie.storage.testkit.SimulatedShard;
-import java.util.SortedMap;
-import coterie.storage.StorageEngine;
-import coterie.replication.api.StrongOutcome;
-import coterie.replication.api.StrongRequest;
-import coterie.replication.api.StrongStatus;
-import java.util.TreeMap;
-import coterie.replication.api.WriteOutcome;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.Node;
+import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.Health;
+import coterie.replication.api.Lag;
+import coterie.replication.api.LagReport;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.api.StrongStatus;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.membership.ClockStatus;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.safety.ClusterSafety;
+import coterie.replication.safety.MemberSafety;
 import coterie.replication.safety.Verdict;
+import coterie.replication.shard.HintSettings;
+import coterie.replication.shard.RepairSettings;
 import coterie.replication.strong.register.Condition;
+import coterie.ring.Epoch;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.PendingRepair;
+import coterie.storage.StorageEngine;
+import coterie.storage.testkit.SimulatedShard;
+import coterie.storage.version.Content;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster that records its acknowledged writes. Whenever the verdict is safe, they must be on
@@ -227,7 +227,8 @@ final class SafetyCheck extends TwoRegions {
                 engines.stream().anyMatch(StorageEngine::isFull),
                 Set.of(),
                 engines.stream().anyMatch(StorageEngine::isStopped),
-                node.repair().scrubStatus().unrepaired() + node.repair().scrubStatus().lost().count(),
+                node.repair().scrubStatus().unrepaired()
+                        + node.repair().scrubStatus().lost().count(),
                 node.repair().scrubStatus().lost().count(),
                 0,
                 engines.stream().anyMatch(engine -> !engine.hintBacklogs().isEmpty()),

@@ -1,25 +1,25 @@
 package coterie.simulator.cluster;
 
-import coterie.storage.version.CausalContext;
-import coterie.replication.transport.message.ConsensusMessage;
-import java.util.stream.IntStream;
-import coterie.replication.api.KeyWrite;
-import coterie.replication.api.Lag;
-import java.util.List;
-import coterie.ring.NodeId;
-import java.util.function.Predicate;
-import coterie.storage.RecordLookup;
-import coterie.replication.testkit.Seeds;
-import java.util.SplittableRandom;
-import org.junit.jupiter.api.Test;
-import coterie.storage.version.Tombstone;
-import coterie.replication.transport.message.WriteRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.replication.api.KeyWrite;
+import coterie.replication.api.Lag;
 import coterie.replication.safety.Finding;
+import coterie.replication.testkit.Seeds;
+import coterie.replication.transport.message.ConsensusMessage;
+import coterie.replication.transport.message.WriteRequest;
+import coterie.ring.NodeId;
 import coterie.simulator.cluster.SafetyCheck.Omission;
+import coterie.storage.RecordLookup;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Tombstone;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** While the cluster is safe, the loss of one node or region loses no acknowledged write. */
 class SafetySimulationTest {

@@ -18,7 +18,6 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.simulator.cluster.SteadyLoad.Request;
 import coterie.simulator.cluster.SteadyLoad.Sample;
-import coterie.simulator.cluster.SteadyLoad.Type;
 import coterie.storage.Change;
 import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
@@ -157,7 +156,7 @@ final class SicknessMatrix implements Interceptor {
         List<String> report = new ArrayList<>();
         misses.forEach((rule, all) ->
                 report.add(
-                        "%s: %s (%d times): %s".formatted(sick, rule, all.size(), all.getFirst())));
+                        "%s: %s (%s times): %s".formatted(sick, rule, all.size(), all.getFirst())));
         return report;
     }
 
@@ -170,7 +169,7 @@ final class SicknessMatrix implements Interceptor {
 
     private void schedule(Phase phase, long firstNanos) {
         List<LongFunction<Request>> requests = new ArrayList<>();
-        for (Type type : Type.values()) {
+        for (SteadyLoad.Type type : SteadyLoad.Type.values()) {
             for (Quorum.Kind kind : type.kinds()) {
                 for (int route = 0; route < 3; route++) {
                     NodeId sickNode = pick(List.copyOf(sick.keySet()));
@@ -365,20 +364,20 @@ final class SicknessMatrix implements Interceptor {
 
     private void checkDetected(Cell cell) {
         Request request = cell.request;
-        Type type = request.type();
+        SteadyLoad.Type type = request.type();
         Sickness ofEntry = sick.get(request.through());
         List<NodeId> full = fullReplicas(request.key());
         require(cell.sample != null, "gets no response", cell);
-        if (ofEntry == Sickness.CUT_OFF && type == Type.PUT_TO_ONE) {
+        if (ofEntry == Sickness.CUT_OFF && type == SteadyLoad.Type.PUT_TO_ONE) {
             require(hasSucceeded(cell), "fails although the cut-off node suffices", cell);
         } else if (ofEntry == Sickness.CUT_OFF && type.isOrdinaryWrite()) {
             require(isNotApplied(cell), "may be stored although W is impossible", cell);
         } else if ((ofEntry == null || ofEntry.servesClients()) && hasQuorum(request)) {
             require(hasSucceeded(cell), "fails despite a healthy quorum", cell);
-        } else if (full.size() > N - QUORUM && type == Type.PUT) {
+        } else if (full.size() > N - QUORUM && type == SteadyLoad.Type.PUT) {
             require(outcome(cell) instanceof Failure.StorageFull, "hides a lack of room", cell);
         }
-        if (type == Type.DELETE && hasSucceeded(cell)) {
+        if (type == SteadyLoad.Type.DELETE && hasSucceeded(cell)) {
             for (NodeId node : full) {
                 require(
                         cluster.machine(node).durableRecord(request.key()).siblings().isAbsent(),
@@ -389,12 +388,13 @@ final class SicknessMatrix implements Interceptor {
     }
 
     private boolean hasQuorum(Request request) {
-        Type type = request.type();
+        SteadyLoad.Type type = request.type();
         boolean hasFallbacks = request.kind() == Quorum.Kind.SLOPPY && cluster.nodes().size() > N;
-        if (type == Type.PUT_TO_ONE || (type == Type.PUT && hasFallbacks)) {
+        if (type == SteadyLoad.Type.PUT_TO_ONE || (type == SteadyLoad.Type.PUT && hasFallbacks)) {
             return true;
         }
-        boolean readsAllPartitions = type == Type.LIST || type == Type.STRONG_LIST;
+        boolean readsAllPartitions =
+                type == SteadyLoad.Type.LIST || type == SteadyLoad.Type.STRONG_LIST;
         long missing =
                 sick.keySet().stream()
                         .filter(node ->
@@ -418,7 +418,7 @@ final class SicknessMatrix implements Interceptor {
         if (outcome(cell) instanceof Failure.StorageFull) {
             require(
                     fullReplicas(request.key()).size() > N - QUORUM
-                            && request.type() != Type.PUT_TO_ONE,
+                            && request.type() != SteadyLoad.Type.PUT_TO_ONE,
                     "reports a full disk although enough replicas have room",
                     cell);
         }
@@ -432,11 +432,11 @@ final class SicknessMatrix implements Interceptor {
 
     private void checkStrongKeyIsUnchanged(Cell cell) {
         Class<?> expected =
-                cell.request.type() == Type.STRONG_DELETE
+                cell.request.type() == SteadyLoad.Type.STRONG_DELETE
                         ? StrongOutcome.Found.class
                         : StrongOutcome.Absent.class;
         load.send(
-                cell.request.withType(Type.STRONG_GET),
+                cell.request.withType(SteadyLoad.Type.STRONG_GET),
                 read ->
                         require(
                                 expected.isInstance(read),

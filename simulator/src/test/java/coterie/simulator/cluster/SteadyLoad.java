@@ -219,7 +219,8 @@ final class SteadyLoad {
     /** Writes the value that the request will read, replace or remove, if there is one. */
     void prepare(Request request) {
         switch (request.type()) {
-            case GET, DELETE, OVERWRITE, TOUCH, RANGE -> sendPreparation(request.withType(Type.PUT));
+            case GET, DELETE, OVERWRITE, TOUCH, RANGE ->
+                    sendPreparation(request.withType(Type.PUT));
             case MAP_REMOVE -> sendPreparation(request.withType(Type.MAP_ADD));
             case STRONG_GET, STRONG_DELETE, STRONG_RANGE ->
                     sendPreparation(request.withType(Type.STRONG_PUT));

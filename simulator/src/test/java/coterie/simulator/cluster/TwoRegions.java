@@ -1,7 +1,5 @@
 package coterie.simulator.cluster;
 
-import coterie.storage.RegisterRow;
-import coterie.storage.ShardMap;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -23,6 +21,8 @@ import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.RingChange;
+import coterie.storage.RegisterRow;
+import coterie.storage.ShardMap;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
@@ -206,16 +206,14 @@ abstract class TwoRegions {
     }
 
     boolean hasStrongValue(Machine machine, Key key) {
-        int shard =
-                new ShardMap(machine.shardCount()).shardOf(cluster.partitioner().of(key));
+        int shard = new ShardMap(machine.shardCount()).shardOf(cluster.partitioner().of(key));
         Object row =
                 await(listener ->
                         machine.process()
                                 .shards()
                                 .get(shard)
                                 .engine()
-                                .readRegister(
-                                        key, (_, keyRow) -> listener.accept(keyRow)));
+                                .readRegister(key, (_, keyRow) -> listener.accept(keyRow)));
         return row instanceof RegisterRow.Present present
                 && new String(present.content(), ISO_8859_1).contains("value");
     }

@@ -1,9 +1,9 @@
 package coterie.storage.codec;
 
-import coterie.storage.LossMarker;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
+import coterie.storage.LossMarker;
 import coterie.storage.PendingRepair;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
@@ -48,7 +48,10 @@ public final class PendingRepairCodec {
                 peer,
                 switch (reason) {
                     case MISSED_HINT -> PendingRepair.Reason.MISSED_HINT;
-                    case POSSIBLE_DATA_LOSS -> LossMarker.ofPeer(peer) == null ? PendingRepair.Reason.POSSIBLE_DATA_LOSS : PendingRepair.Reason.LOSS_MARKER;
+                    case POSSIBLE_DATA_LOSS ->
+                            LossMarker.ofPeer(peer) == null
+                                    ? PendingRepair.Reason.POSSIBLE_DATA_LOSS
+                                    : PendingRepair.Reason.LOSS_MARKER;
                     default ->
                             throw new MalformedException("unknown pending repair reason " + reason);
                 });

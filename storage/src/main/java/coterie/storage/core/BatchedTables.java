@@ -1,17 +1,17 @@
 package coterie.storage.core;
 
-import java.util.Arrays;
-import java.util.function.BiConsumer;
-import java.util.EnumMap;
-import java.io.IOException;
 import coterie.storage.KeyRange;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import coterie.storage.table.RowKeys;
 import coterie.storage.ShardTable;
+import coterie.storage.table.RowKeys;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.io.UncheckedIOException;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /** Fills new tables in bounded transactions, and reads its own writes. */
 final class BatchedTables {
@@ -21,7 +21,8 @@ final class BatchedTables {
 
     private final SortedTables store;
     private final ShardCopy.Target committer;
-    private final Map<ShardTable, SortedMap<byte[], byte[]>> batch = new EnumMap<>(ShardTable.class);
+    private final Map<ShardTable, SortedMap<byte[], byte[]>> batch =
+            new EnumMap<>(ShardTable.class);
     private long batchBytes;
 
     BatchedTables(SortedTables store, ShardCopy.Target committer) {
@@ -51,7 +52,9 @@ final class BatchedTables {
         SortedTables.View view = store.view(SortedTables.Reader.BACKGROUND);
         view.open();
         try (SortedTables.Cursor rows = view.cursor(table)) {
-            return rows.seek(key) ? Map.entry(RowKeys.copyOf(rows.key()), RowKeys.copyOf(rows.value())) : null;
+            return rows.seek(key)
+                    ? Map.entry(RowKeys.copyOf(rows.key()), RowKeys.copyOf(rows.value()))
+                    : null;
         } finally {
             view.close();
         }
@@ -60,7 +63,9 @@ final class BatchedTables {
     /** Visits the rows in order. The visitor may write. */
     void forEachRow(ShardTable table, BiConsumer<byte[], byte[]> visitor) {
         flush();
-        for (var row = ceiling(table, new byte[1]); row != null; row = ceiling(table, KeyRange.successor(row.getKey()))) {
+        for (var row = ceiling(table, new byte[1]);
+                row != null;
+                row = ceiling(table, KeyRange.successor(row.getKey()))) {
             visitor.accept(row.getKey(), row.getValue());
         }
     }
@@ -70,7 +75,10 @@ final class BatchedTables {
             return;
         }
         try {
-            committer.commit(transaction -> batch.forEach((table, rows) -> rows.forEach((key, value) -> transaction.putOrRemove(table, key, value))));
+            committer.commit(transaction ->
+                    batch.forEach((table, rows) ->
+                            rows.forEach(
+                                    (key, value) -> transaction.putOrRemove(table, key, value))));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -1,10 +1,9 @@
 package coterie.storage.core;
 
-import coterie.storage.LossMarker;
 import coterie.ring.PartitionId;
-import coterie.storage.PendingRepair;
-import coterie.storage.table.RowKeys;
 import coterie.ring.Partitioner;
+import coterie.storage.LossMarker;
+import coterie.storage.PendingRepair;
 import coterie.storage.RecordLookup;
 import coterie.storage.ShardTable;
 import coterie.storage.StoredRecord;
@@ -16,6 +15,7 @@ import coterie.storage.log.LogMark;
 import coterie.storage.log.LogTail;
 import coterie.storage.table.RegisterRowReader;
 import coterie.storage.table.Row;
+import coterie.storage.table.RowKeys;
 import coterie.storage.table.SideTableReader;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
@@ -254,10 +254,15 @@ final class CommitLogReplay {
                     .forEach(partition ->
                             memtable.put(
                                     ShardTable.REGISTERS,
-                                    RegisterRowReader.partitionRowKey(partition), null));
+                                    RegisterRowReader.partitionRowKey(partition),
+                                    null));
             for (PartitionId partition : partitioner.all()) {
-                for (PendingRepair marker : LossMarker.forUnknownKeys(partition, commitLog.hasSingleCopyRecords())) {
-                    memtable.put(ShardTable.PENDING_REPAIRS, RowKeys.pendingRepair(marker), ByteBuffer.wrap(RowKeys.encodeLong(lastState.commitNumber())));
+                for (PendingRepair marker :
+                        LossMarker.forUnknownKeys(partition, commitLog.hasSingleCopyRecords())) {
+                    memtable.put(
+                            ShardTable.PENDING_REPAIRS,
+                            RowKeys.pendingRepair(marker),
+                            ByteBuffer.wrap(RowKeys.encodeLong(lastState.commitNumber())));
                 }
             }
         }

@@ -1,7 +1,7 @@
 package coterie.storage.core;
 
-import java.io.IOException;
 import coterie.storage.ShardTable;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** Signals that the tables cannot be trusted, so that the shard must stop. */
@@ -27,7 +27,9 @@ public final class CorruptShardException extends RuntimeException {
 
     /** Whether the disk failed to read the tables, which may pass. */
     public boolean isReadError() {
-        return getCause() instanceof CorruptShardException cause ? cause.isReadError() : getCause() instanceof IOException;
+        return getCause() instanceof CorruptShardException cause
+                ? cause.isReadError()
+                : getCause() instanceof IOException;
     }
 
     /** Returns the corruption that caused an error, or null. */

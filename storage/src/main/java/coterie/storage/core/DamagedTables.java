@@ -1,7 +1,7 @@
 package coterie.storage.core;
 
-import java.util.function.BiConsumer;
 import coterie.storage.ShardTable;
+import java.util.function.BiConsumer;
 
 /** What can still be read of a corrupt shard's tables. Any row may be wrong, stale or missing. */
 public interface DamagedTables {

@@ -216,7 +216,8 @@ public final class Engine implements StorageEngine {
         CorruptShardException corruption = tables.fatalCorruption();
         return corruption == null
                 ? null
-                : new ShardCorruption(String.valueOf(corruption.getMessage()), corruption.isReadError());
+                : new ShardCorruption(
+                        String.valueOf(corruption.getMessage()), corruption.isReadError());
     }
 
     /** Makes an empty shard stand for one that cannot be opened. Thread-safe. */

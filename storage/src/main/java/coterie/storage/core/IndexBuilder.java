@@ -1,33 +1,41 @@
 package coterie.storage.core;
 
-import java.nio.ByteBuffer;
-import coterie.storage.version.CausalContext;
-import coterie.storage.map.CounterFolding;
-import coterie.storage.table.ExpiryRows;
-import coterie.storage.Hint;
-import coterie.storage.codec.HintCodec;
-import coterie.storage.binary.Input;
 import coterie.ring.Key;
-import coterie.storage.codec.KeyCodec;
-import java.util.List;
-import coterie.storage.binary.MalformedException;
 import coterie.ring.NodeId;
+import coterie.storage.Hint;
 import coterie.storage.Purge;
+import coterie.storage.ShardTable;
+import coterie.storage.StoredRecord;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.codec.HintCodec;
+import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.codec.RegisterRowCodec;
+import coterie.storage.map.CounterFolding;
+import coterie.storage.table.ExpiryRows;
 import coterie.storage.table.RowKeys;
-import coterie.storage.ShardTable;
-import coterie.storage.version.Siblings;
 import coterie.storage.table.SideTableTransaction;
-import coterie.storage.StoredRecord;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
+import java.nio.ByteBuffer;
+import java.util.List;
 
 /** Derives a salvaged shard's indexes from its records, registers and hints. */
 final class IndexBuilder {
 
     /** The shard itself rebuilds the last two. */
     static final List<ShardTable> DERIVED =
-            List.of(ShardTable.LISTING, ShardTable.REGISTER_LISTING, ShardTable.HINT_ORDER, ShardTable.TOMBSTONES, ShardTable.EXPIRIES, ShardTable.FOLDS, ShardTable.CHANGES, ShardTable.TREES);
+            List.of(
+                    ShardTable.LISTING,
+                    ShardTable.REGISTER_LISTING,
+                    ShardTable.HINT_ORDER,
+                    ShardTable.TOMBSTONES,
+                    ShardTable.EXPIRIES,
+                    ShardTable.FOLDS,
+                    ShardTable.CHANGES,
+                    ShardTable.TREES);
 
     private static final byte[] EMPTY = {};
 
@@ -58,18 +66,20 @@ final class IndexBuilder {
     }
 
     private void index(ShardTable table, Indexer indexer) {
-        tables.forEachRow(table, (key, value) -> {
-            try {
-                ShardTable listing = RowRules.listingOf(table, key);
-                if (listing != null) {
-                    tables.put(listing, KeyCodec.listingKeyOf(key), EMPTY);
-                }
-                indexer.index(key, ByteBuffer.wrap(value));
-                rows++;
-            } catch (MalformedException _) {
-                corruptRows++;
-            }
-        });
+        tables.forEachRow(
+                table,
+                (key, value) -> {
+                    try {
+                        ShardTable listing = RowRules.listingOf(table, key);
+                        if (listing != null) {
+                            tables.put(listing, KeyCodec.listingKeyOf(key), EMPTY);
+                        }
+                        indexer.index(key, ByteBuffer.wrap(value));
+                        rows++;
+                    } catch (MalformedException _) {
+                        corruptRows++;
+                    }
+                });
     }
 
     /** A tombstone counts as new, so its purge needs a new proof. */
@@ -77,10 +87,16 @@ final class IndexBuilder {
         StoredRecord record = RecordCodec.decode(value);
         indexExpiry(false, record.siblings().nextExpiryMillis(), key);
         if (Purge.isCandidate(record, shard.settings().maxPrunableEntries())) {
-            tables.put(ShardTable.TOMBSTONES, key, SideTableTransaction.purgeRow(record, commit, shard.wallMillis()));
+            tables.put(
+                    ShardTable.TOMBSTONES,
+                    key,
+                    SideTableTransaction.purgeRow(record, commit, shard.wallMillis()));
         }
         if (CounterFolding.isDue(record.siblings(), record.replicaCount())) {
-            tables.put(ShardTable.FOLDS, key, SideTableTransaction.foldRow(0, CausalContext.EMPTY, List.of()));
+            tables.put(
+                    ShardTable.FOLDS,
+                    key,
+                    SideTableTransaction.foldRow(0, CausalContext.EMPTY, List.of()));
         }
     }
 
@@ -116,7 +132,10 @@ final class IndexBuilder {
     private void queue(byte[] hintKey, Hint hint) throws MalformedException {
         NodeId target = KeyCodec.decodeTarget(new Input(hintKey));
         Key key = KeyCodec.decodeHintKey(ByteBuffer.wrap(hintKey));
-        tables.put(ShardTable.HINT_ORDER, RowKeys.hintOrder(target, hint.order()), SideTableTransaction.hintOrderRow(key, hint));
+        tables.put(
+                ShardTable.HINT_ORDER,
+                RowKeys.hintOrder(target, hint.order()),
+                SideTableTransaction.hintOrderRow(key, hint));
         sequence = Math.max(sequence, hint.order());
     }
 

@@ -72,8 +72,7 @@ record RangeReader(Tables tables, WriteBuffers buffers) {
         Decoder<Key> decoder =
                 at -> {
                     RecordLookup record = at.record();
-                    boolean isLive =
-                            record.isLost() || listing.isLive(record.siblings());
+                    boolean isLive = record.isLost() || listing.isLive(record.siblings());
                     return new Decoded<>(
                             isLive ? at.key() : null,
                             digestIfDeleted(at.key(), record),

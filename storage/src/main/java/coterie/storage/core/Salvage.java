@@ -1,28 +1,28 @@
 package coterie.storage.core;
 
-import coterie.storage.LossMarker;
-import java.util.Arrays;
-import java.nio.ByteBuffer;
-import coterie.storage.log.CommitLog;
-import java.io.IOException;
-import java.util.List;
-import coterie.storage.log.LogMark;
-import coterie.storage.binary.MalformedException;
-import org.jspecify.annotations.Nullable;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
+import coterie.storage.LossMarker;
 import coterie.storage.PendingRepair;
-import java.util.random.RandomGenerator;
+import coterie.storage.ShardTable;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.core.SalvagedChecksums.Verdict;
+import coterie.storage.log.CommitLog;
+import coterie.storage.log.LogMark;
 import coterie.storage.table.RegisterRowReader;
 import coterie.storage.table.RowKeys;
-import coterie.storage.ShardTable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.function.ToLongFunction;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.io.UncheckedIOException;
-import coterie.storage.core.SalvagedChecksums.Verdict;
+import java.util.function.ToLongFunction;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds new tables from what can be verified in a corrupt shard's tables and in its commit log.
@@ -41,7 +41,14 @@ public final class Salvage {
      * @param hasChecksums whether its directory's format has them
      * @param registerExpiry the expiry of a register's content, which the storage cannot read
      */
-    public record Shard(Partitioner partitioner, List<PartitionId> partitions, StorageSettings settings, boolean hasChecksums, ToLongFunction<byte[]> registerExpiry, long wallMillis, RandomGenerator random) {}
+    public record Shard(
+            Partitioner partitioner,
+            List<PartitionId> partitions,
+            StorageSettings settings,
+            boolean hasChecksums,
+            ToLongFunction<byte[]> registerExpiry,
+            long wallMillis,
+            RandomGenerator random) {}
 
     /**
      * What a salvage has saved and lost.
@@ -49,9 +56,13 @@ public final class Salvage {
      * @param rows the intact records, registers and hints
      * @param corruptRows those of which only the key is known
      * @param lostRecords the partitions that lack records whose keys are unknown
-     * @param lostVotes the partitions whose registers no longer count
+     * @param lostVotes the partitions that may lack registers whose keys are unknown
      */
-    public record Result(long rows, long corruptRows, SortedSet<PartitionId> lostRecords, SortedSet<PartitionId> lostVotes) {}
+    public record Result(
+            long rows,
+            long corruptRows,
+            SortedSet<PartitionId> lostRecords,
+            SortedSet<PartitionId> lostVotes) {}
 
     private static final System.Logger LOG = System.getLogger(Salvage.class.getName());
 
@@ -68,7 +79,12 @@ public final class Salvage {
     private @Nullable ShardState storedState;
     private boolean isStateVerified;
 
-    private Salvage(Shard shard, DamagedTables damaged, CommitLog log, SortedTables target, SortedTables scratch) {
+    private Salvage(
+            Shard shard,
+            DamagedTables damaged,
+            CommitLog log,
+            SortedTables target,
+            SortedTables scratch) {
         this.shard = shard;
         this.damaged = damaged;
         this.log = log;
@@ -79,13 +95,15 @@ public final class Salvage {
     }
 
     /**
-     * Fills the target as a clean shutdown would have left it. It changes neither the damaged tables
-     * nor the log's entries, so it can be interrupted and repeated.
+     * Fills the target as a clean shutdown would have left it. It changes neither the damaged
+     * tables nor the log's entries, so it can be interrupted and repeated.
      *
      * @param target empty tables, with the corrupt shard's log and disk space
      * @param scratch empty tables for temporary rows, which keep the memory bounded
      */
-    public static Result run(Shard shard, DamagedTables damaged, Engine.Disk target, SortedTables scratch) throws IOException {
+    public static Result run(
+            Shard shard, DamagedTables damaged, Engine.Disk target, SortedTables scratch)
+            throws IOException {
         CommitLog log = CommitLog.open(target.log());
         try {
             return new Salvage(shard, damaged, log, target.tables(), scratch).run(target.space());
@@ -119,7 +137,16 @@ public final class Salvage {
         copy.flush();
         tables.write(state, _ -> {});
         KeyedHash hash = new KeyedHash(shard.random().nextLong());
-        state = new CommitLogReplay(tables, log, space, shard.partitioner(), shard.settings().memtableBytes(), hash, LOG).recover();
+        state =
+                new CommitLogReplay(
+                                tables,
+                                log,
+                                space,
+                                shard.partitioner(),
+                                shard.settings().memtableBytes(),
+                                hash,
+                                LOG)
+                        .recover();
         // A lower number would look like a rollback of the whole node.
         return finish(state, Math.max(state.commitNumber(), mark == null ? 0 : mark.synced()));
     }
@@ -141,62 +168,94 @@ public final class Salvage {
     /** Every flush saves the Merkle trees, so they date tables that have lost their state. */
     private long lastCommitOfTrees() {
         SortedMap<byte[], ByteBuffer> rows = new TreeMap<>(Arrays::compareUnsigned);
-        damaged.forEachRow(ShardTable.TREES, (key, value) -> {
-            if (checksums.judge(ShardTable.TREES, key, value) == Verdict.VERIFIED) {
-                rows.put(key, ByteBuffer.wrap(value));
-            }
-        });
+        damaged.forEachRow(
+                ShardTable.TREES,
+                (key, value) -> {
+                    if (checksums.judge(ShardTable.TREES, key, value) == Verdict.VERIFIED) {
+                        rows.put(key, ByteBuffer.wrap(value));
+                    }
+                });
         return TreeCheckpoint.lastCommit(rows, shard.partitions());
     }
 
     private void copyTables() {
-        copy(ShardTable.RECORDS, (from, to, isCertain) -> (isCertain ? lostRecords : toCompare).addAll(between(from, to)));
+        copy(
+                ShardTable.RECORDS,
+                (from, to, isCertain) ->
+                        (isCertain ? lostRecords : toCompare).addAll(between(from, to)));
         // A vote must be proven to be the latest, which only the checksums can do.
         copy(ShardTable.REGISTERS, (from, to, _) -> lostVotes.addAll(between(from, to)));
         copy(ShardTable.HINTS, (_, _, _) -> toCompare.addAll(shard.partitions()));
-        damaged.forEachRow(ShardTable.PENDING_REPAIRS, (key, value) -> {
-            if (checksums.judge(ShardTable.PENDING_REPAIRS, key, value) == Verdict.VERIFIED) {
-                copy.put(ShardTable.PENDING_REPAIRS, key, value);
-            } else {
-                toCompare.addAll(between(key, key));
-            }
-        });
-        checksums.findGaps(ShardTable.PENDING_REPAIRS, copy, (from, to, _) -> toCompare.addAll(between(from, to)));
+        damaged.forEachRow(
+                ShardTable.PENDING_REPAIRS,
+                (key, value) -> {
+                    if (checksums.judge(ShardTable.PENDING_REPAIRS, key, value)
+                            == Verdict.VERIFIED) {
+                        copy.put(ShardTable.PENDING_REPAIRS, key, value);
+                    } else {
+                        toCompare.addAll(between(key, key));
+                    }
+                });
+        checksums.findGaps(
+                ShardTable.PENDING_REPAIRS,
+                copy,
+                (from, to, _) -> toCompare.addAll(between(from, to)));
     }
 
     private void copy(ShardTable table, SalvagedChecksums.GapListener listener) {
-        new TableSalvage(table, damaged, checksums, copy, scratch, shard.partitioner()).run(isStateVerified && checksums.isIntact(), listener);
+        new TableSalvage(table, damaged, checksums, copy, scratch, shard.partitioner())
+                .run(isStateVerified && checksums.isIntact(), listener);
     }
 
     /** The partitions of a range of keys that begin with their partition. */
     private List<PartitionId> between(byte[] from, byte @Nullable [] to) {
         int first = ByteBuffer.wrap(Arrays.copyOf(from, Short.BYTES)).getChar();
-        
+
         return shard.partitions().stream()
                 .filter(partition -> partition.value() >= first)
-                .filter(partition -> to == null || Arrays.compareUnsigned(RowKeys.partition(partition), to) < 0)
+                .filter(partition ->
+                        to == null || Arrays.compareUnsigned(RowKeys.partition(partition), to) < 0)
                 .toList();
     }
 
     /** Follows the replay, which could otherwise restore a void partition or half of an index. */
     private Result finish(ShardState replayed, long commit) throws IOException {
-        tables.checksums().commit(transaction -> {
-            IndexBuilder.DERIVED.forEach(transaction::clear);
-            lostVotes.forEach(partition -> transaction.remove(ShardTable.REGISTERS, RegisterRowReader.partitionRowKey(partition)));
-        });
+        tables.checksums()
+                .commit(transaction -> {
+                    IndexBuilder.DERIVED.forEach(transaction::clear);
+                    lostVotes.forEach(partition ->
+                            transaction.remove(
+                                    ShardTable.REGISTERS,
+                                    RegisterRowReader.partitionRowKey(partition)));
+                });
         IndexBuilder indexes = new IndexBuilder(copy, shard, commit, replayed.sequence());
         indexes.run();
         toCompare.addAll(lostRecords);
         for (PartitionId partition : lostRecords) {
-            for (PendingRepair marker : LossMarker.forUnknownKeys(partition, log.hasSingleCopyRecords())) {
-                copy.put(ShardTable.PENDING_REPAIRS, RowKeys.pendingRepair(marker), RowKeys.encodeLong(commit));
+            for (PendingRepair marker :
+                    LossMarker.forUnknownKeys(partition, log.hasSingleCopyRecords())) {
+                copy.put(
+                        ShardTable.PENDING_REPAIRS,
+                        RowKeys.pendingRepair(marker),
+                        RowKeys.encodeLong(commit));
             }
         }
         for (PartitionId partition : toCompare) {
-            copy.put(ShardTable.PENDING_REPAIRS, RowKeys.pendingRepair(PendingRepair.withUnknownPeer(partition)), RowKeys.encodeLong(commit));
+            copy.put(
+                    ShardTable.PENDING_REPAIRS,
+                    RowKeys.pendingRepair(PendingRepair.withUnknownPeer(partition)),
+                    RowKeys.encodeLong(commit));
         }
         copy.flush();
-        tables.commit(_ -> {}, new ShardState(shard.random().nextLong(), indexes.sequence(), true, commit, replayed.mayHaveLostData(), shard.random().nextLong()));
+        tables.commit(
+                _ -> {},
+                new ShardState(
+                        shard.random().nextLong(),
+                        indexes.sequence(),
+                        true,
+                        commit,
+                        replayed.mayHaveLostData(),
+                        shard.random().nextLong()));
         return new Result(indexes.rows(), indexes.corruptRows(), lostRecords, lostVotes);
     }
 }

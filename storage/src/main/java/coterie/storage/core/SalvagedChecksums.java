@@ -1,13 +1,13 @@
 package coterie.storage.core;
 
-import java.util.Arrays;
-import java.util.function.BooleanSupplier;
-import java.nio.ByteBuffer;
-import coterie.storage.codec.KeyCodec;
 import coterie.storage.KeyRange;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 import coterie.storage.ShardTable;
+import coterie.storage.codec.KeyCodec;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** The valid {@link ChecksumBlock}s of damaged tables, which judge the other rows. */
 final class SalvagedChecksums {
@@ -63,7 +63,9 @@ final class SalvagedChecksums {
 
     private static @Nullable ChecksumBlock decode(byte[] key, byte[] value) {
         int table = key.length == 0 ? -1 : key[0] >> 1;
-        return table < 0 || table >= TABLES.size() ? null : ChecksumBlock.decode(TABLES.get(table), key, ByteBuffer.wrap(value));
+        return table < 0 || table >= TABLES.size()
+                ? null
+                : ChecksumBlock.decode(TABLES.get(table), key, ByteBuffer.wrap(value));
     }
 
     boolean isIntact() {
@@ -86,7 +88,9 @@ final class SalvagedChecksums {
         if (index < 0) {
             return Verdict.WRONG_KEY;
         }
-        return block.checksumAt(index) == ChecksumBlock.checksum(table, key, ByteBuffer.wrap(value)) ? Verdict.VERIFIED : Verdict.WRONG_VALUE;
+        return block.checksumAt(index) == ChecksumBlock.checksum(table, key, ByteBuffer.wrap(value))
+                ? Verdict.VERIFIED
+                : Verdict.WRONG_VALUE;
     }
 
     /** The first block that ends at or after the key. */
@@ -99,6 +103,8 @@ final class SalvagedChecksums {
     /** Receives a range of keys in which a copy may lack rows. */
     interface GapListener {
         /**
+         * Reports one range.
+         *
          * @param to exclusive, or null for the table's end
          * @param isCertain true if the checksums list a missing row, false if they are missing too
          */
@@ -139,7 +145,7 @@ final class SalvagedChecksums {
         }
         if (expectedIndex < block.size()) {
             byte[] last = block.last();
-listener.onGap(previous, last == null ? null : KeyRange.successor(last), true);
+            listener.onGap(previous, last == null ? null : KeyRange.successor(last), true);
         }
     }
 }

@@ -1,27 +1,27 @@
 package coterie.storage.core;
 
-import java.util.Arrays;
-import java.nio.ByteBuffer;
-import coterie.storage.codec.HintCodec;
-import coterie.storage.binary.Input;
 import coterie.ring.Key;
-import coterie.storage.codec.KeyCodec;
-import coterie.storage.binary.MalformedException;
 import coterie.ring.NodeId;
-import org.jspecify.annotations.Nullable;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
-import coterie.storage.table.RowKeys;
 import coterie.storage.ShardTable;
 import coterie.storage.Slot;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.codec.HintCodec;
+import coterie.storage.codec.KeyCodec;
 import coterie.storage.core.SalvagedChecksums.Verdict;
+import coterie.storage.table.RowKeys;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the records, the registers or the hints of damaged tables.
  *
- * <p>Three things testify to a row: the row itself, its entry among the checksums, and its index. It
- * is copied if it matches its entry or, where the checksums are lost, if it is valid in itself and
- * the index does not contradict it. Otherwise a key that has existed gets an empty value, which
+ * <p>Three things testify to a row: the row itself, its entry among the checksums, and its index.
+ * It is copied if it matches its entry or, where the checksums are lost, if it is valid in itself
+ * and the index does not contradict it. Otherwise a key that has existed gets an empty value, which
  * every reader treats as a corrupt row.
  */
 final class TableSalvage {
@@ -37,7 +37,13 @@ final class TableSalvage {
     private final Partitioner partitioner;
     private boolean needsIndex;
 
-    TableSalvage(ShardTable table, DamagedTables damaged, SalvagedChecksums checksums, BatchedTables copy, BatchedTables scratch, Partitioner partitioner) {
+    TableSalvage(
+            ShardTable table,
+            DamagedTables damaged,
+            SalvagedChecksums checksums,
+            BatchedTables copy,
+            BatchedTables scratch,
+            Partitioner partitioner) {
         this.table = table;
         this.index =
                 switch (table) {
@@ -74,7 +80,11 @@ final class TableSalvage {
         }
         boolean isIndexIntact = damaged.forEachRow(index, this::onIndexRow);
         undecided.forEachRow(table, (key, value) -> onUnindexedRow(key, value, isIndexIntact));
-        checksums.findGaps(table, copy, (from, to, isCertain) -> listener.onGap(from, to, isCertain || !(isIntact || isIndexIntact)));
+        checksums.findGaps(
+                table,
+                copy,
+                (from, to, isCertain) ->
+                        listener.onGap(from, to, isCertain || !(isIntact || isIndexIntact)));
     }
 
     /** Its key is known without an index. As a gap, it would void the previous partition too. */
@@ -92,7 +102,9 @@ final class TableSalvage {
         if (verdict == Verdict.VERIFIED) {
             copy.put(table, key, value);
         } else if (isValid(key)) {
-            boolean isPlausible = verdict == Verdict.UNKNOWN && !RowRules.failsOwnChecksum(table, ByteBuffer.wrap(value));
+            boolean isPlausible =
+                    verdict == Verdict.UNKNOWN
+                            && !RowRules.failsOwnChecksum(table, ByteBuffer.wrap(value));
             undecided.put(table, key, isPlausible ? value : CORRUPT);
         }
     }
@@ -139,7 +151,8 @@ final class TableSalvage {
                 return true;
             }
             return key.length == Short.BYTES
-                    ? table == ShardTable.REGISTERS && ByteBuffer.wrap(key).getChar() < partitioner.partitions()
+                    ? table == ShardTable.REGISTERS
+                            && ByteBuffer.wrap(key).getChar() < partitioner.partitions()
                     : RowRules.isInItsPartition(key, partitioner);
         } catch (MalformedException _) {
             return false;
@@ -151,7 +164,9 @@ final class TableSalvage {
         try {
             if (table == ShardTable.HINTS) {
                 NodeId target = KeyCodec.decodeTarget(new Input(indexKey));
-                return RowKeys.hint(new Slot.Hint(target, HintCodec.decodeRow(ByteBuffer.wrap(indexValue)).key()));
+                return RowKeys.hint(
+                        new Slot.Hint(
+                                target, HintCodec.decodeRow(ByteBuffer.wrap(indexValue)).key()));
             }
             Key listed = KeyCodec.decodeListingKey(ByteBuffer.wrap(indexKey));
             byte[] key = KeyCodec.recordKey(partitioner.of(listed), listed);

@@ -1,30 +1,32 @@
 package coterie.storage.lmdb;
 
-import java.util.stream.LongStream;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.function.BiConsumer;
+import static coterie.storage.lmdb.LmdbPage.HEADER_BYTES;
+import static coterie.storage.lmdb.LmdbPage.NODE_HEADER_BYTES;
+
+import coterie.storage.ShardTable;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.core.CorruptShardException;
+import coterie.storage.core.DamagedTables;
+import coterie.storage.core.ShardState;
+import coterie.storage.table.RowKeys;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.ClosedChannelException;
-import java.util.Comparator;
-import coterie.storage.core.CorruptShardException;
-import coterie.storage.core.DamagedTables;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.io.IOException;
-import java.util.stream.IntStream;
 import java.util.List;
-import coterie.storage.binary.MalformedException;
 import java.util.Map;
 import java.util.Set;
-import coterie.storage.core.ShardState;
-import coterie.storage.ShardTable;
-import java.nio.charset.StandardCharsets;
-import java.io.UncheckedIOException;
-import static coterie.storage.lmdb.LmdbPage.HEADER_BYTES;
-import static coterie.storage.lmdb.LmdbPage.NODE_HEADER_BYTES;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /** Reads a corrupt LMDB file without LMDB, and skips only the rows that it cannot locate. */
 final class DamagedFile implements DamagedTables {
@@ -51,13 +53,18 @@ final class DamagedFile implements DamagedTables {
         List<ByteBuffer> metas = new ArrayList<>(List.of(page(0), page(1)));
         metas.sort(Comparator.comparingLong(meta -> meta.getLong(PageValidator.COMMIT_OFFSET)));
         // A meta page's own number may be the corrupt part, so the shard's state can overrule it.
-long older = useCommitOf(metas.getFirst());
-long newer = useCommitOf(metas.getLast());
-this.lastCommit = trees.isEmpty() || (newer >= 0 && newer < older) ? useCommitOf(metas.getFirst()) : newer;
+        long older = useCommitOf(metas.getFirst());
+        long newer = useCommitOf(metas.getLast());
+        this.lastCommit =
+                trees.isEmpty() || (newer >= 0 && newer < older)
+                        ? useCommitOf(metas.getFirst())
+                        : newer;
     }
 
     boolean isOfOlderReleaseAndBefore(long commit) {
-        return !trees.containsKey(ShardTable.CHECKSUMS.tableName()) && lastCommit >= 0 && lastCommit < commit;
+        return !trees.containsKey(ShardTable.CHECKSUMS.tableName())
+                && lastCommit >= 0
+                && lastCommit < commit;
     }
 
     /** Fails unless all that was skipped is still unreadable, while other sectors are readable. */
@@ -66,7 +73,8 @@ this.lastCommit = trees.isEmpty() || (newer >= 0 && newer < older) ? useCommitOf
             return;
         }
         if (unreadableOffsets.stream().anyMatch(this::isReadable)
-                || LongStream.range(0, fileBytes / pageBytes).noneMatch(page -> isReadable(page * pageBytes))) {
+                || LongStream.range(0, fileBytes / pageBytes)
+                        .noneMatch(page -> isReadable(page * pageBytes))) {
             throw new IOException("the disk fails to read it");
         }
     }
@@ -86,22 +94,29 @@ this.lastCommit = trees.isEmpty() || (newer >= 0 && newer < older) ? useCommitOf
                 return bytes;
             }
         }
-        return Math.clamp(read(PageValidator.FREE_LIST_OFFSET, Integer.BYTES).getInt(0), 4_096, 1 << 16);
+        return Math.clamp(
+                read(PageValidator.FREE_LIST_OFFSET, Integer.BYTES).getInt(0), 4_096, 1 << 16);
     }
 
     /** Loads a meta page's catalogue, and returns the commit number of its state, or -1. */
     private long useCommitOf(ByteBuffer meta) {
         trees.clear();
         ByteBuffer catalogue = meta.slice(PageValidator.CATALOGUE_OFFSET, PageValidator.TREE_BYTES);
-        new Walk((name, tree) -> trees.put(new String(name, StandardCharsets.ISO_8859_1).replace("\0", ""), ByteBuffer.wrap(Arrays.copyOf(tree, PageValidator.TREE_BYTES)))).run(catalogue);
+        new Walk((name, tree) ->
+                trees.put(
+                        new String(name, StandardCharsets.ISO_8859_1).replace("\0", ""),
+                        ByteBuffer.wrap(Arrays.copyOf(tree, PageValidator.TREE_BYTES))))
+                .run(catalogue);
         long[] commit = {-1};
-        forEachRow(ShardTable.SHARD, (_, value) -> {
-            try {
-                commit[0] = ShardState.decode(ByteBuffer.wrap(value)).commitNumber();
-            } catch (MalformedException _) {
-                // It is another row, or corrupt.
-            }
-        });
+        forEachRow(
+                ShardTable.SHARD,
+                (_, value) -> {
+                    try {
+                        commit[0] = ShardState.decode(ByteBuffer.wrap(value)).commitNumber();
+                    } catch (MalformedException _) {
+                        // It is another row, or corrupt.
+                    }
+                });
         return commit[0];
     }
 
@@ -155,7 +170,13 @@ this.lastCommit = trees.isEmpty() || (newer >= 0 && newer < older) ? useCommitOf
                 rows += nodes(page).count();
                 nodes(page).forEach(node -> visitRow(page, node, visitor));
             } else if (depth < PageValidator.MAX_DEPTH && branches.add(number)) {
-                nodes(page).forEach(node -> visit((long) page.getChar(node + 4) << Integer.SIZE | Integer.toUnsignedLong(page.getInt(node)), height - 1, depth + 1));
+                nodes(page)
+                        .forEach(node ->
+                                visit(
+                                        (long) page.getChar(node + 4) << Integer.SIZE
+                                                | Integer.toUnsignedLong(page.getInt(node)),
+                                        height - 1,
+                                        depth + 1));
             }
         }
     }
@@ -176,16 +197,21 @@ this.lastCommit = trees.isEmpty() || (newer >= 0 && newer < older) ? useCommitOf
         }
         byte[] value = {};
         if ((page.getChar(node + 4) & LmdbPage.LARGE_VALUE) == 0) {
-            value = Arrays.copyOfRange(page.array(), start, start + Math.min(length, pageBytes - start));
+            value = RowKeys.copyOf(page.slice(start, Math.min(length, pageBytes - start)));
         } else if (start + Long.BYTES <= pageBytes) {
             long first = page.getLong(start);
             ByteBuffer header = read(first * pageBytes, HEADER_BYTES);
-            boolean isConfirmed = header.getLong(0) == first && header.getChar(10) == LmdbPage.OVERFLOW && (long) header.getInt(12) * pageBytes > length;
+            boolean isConfirmed =
+                    header.getLong(0) == first
+                            && header.getChar(10) == LmdbPage.OVERFLOW
+                            && (long) header.getInt(12) * pageBytes > length;
             if (isConfirmed || length <= MAX_UNCONFIRMED_BYTES) {
                 value = read(first * pageBytes + HEADER_BYTES, length).array();
             }
         }
-        visitor.accept(Arrays.copyOfRange(page.array(), node + NODE_HEADER_BYTES, start), value);
+        visitor.accept(
+                RowKeys.copyOf(page.slice(node + NODE_HEADER_BYTES, page.getChar(node + 6))),
+                value);
     }
 
     private ByteBuffer page(long number) {

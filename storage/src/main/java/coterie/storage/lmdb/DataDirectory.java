@@ -1,10 +1,5 @@
 package coterie.storage.lmdb;
 
-import java.nio.file.AccessDeniedException;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Map;
-import java.util.Objects;
-import java.io.UncheckedIOException;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -16,13 +11,18 @@ import coterie.storage.core.Engine;
 import coterie.storage.core.Salvage;
 import coterie.storage.core.StorageSettings;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.function.ToLongFunction;
@@ -226,8 +226,8 @@ public final class DataDirectory implements AutoCloseable {
 
     /**
      * Opens a shard, and starts its threads. A shard is opened once, and closed through its engine.
-     * If it is corrupt, needs a long check or meets an I/O error, the engine is an empty placeholder
-     * that has stopped. The node can then run during the {@link #recovery}.
+     * If it is corrupt, needs a long check or meets an I/O error, the engine is an empty
+     * placeholder that has stopped. The node can then run during the {@link #recovery}.
      *
      * @param shard the zero-based shard index
      * @param partitioner the cluster's partitioner
@@ -246,7 +246,12 @@ public final class DataDirectory implements AutoCloseable {
         Path directory = path.resolve(SHARD_PREFIX + shard);
         Path placeholder = path.resolve(PLACEHOLDER_PREFIX + shard);
         NativeCode.deleteRecursively(placeholder);
-        ShardRecovery recovery = new ShardRecovery(directory, () -> openShard(directory, partitioner, Runnable::run, perShardSettings()), (expiry, skipsBadSectors) -> salvage(shard, partitioner, expiry, skipsBadSectors));
+        ShardRecovery recovery =
+                new ShardRecovery(
+                        directory,
+                        () -> openShard(directory, partitioner, Runnable::run, perShardSettings()),
+                        (expiry, skipsBadSectors) ->
+                                salvage(shard, partitioner, expiry, skipsBadSectors));
         LmdbShard opened;
         try {
             if (label.format() < DirectoryLabel.FORMAT_WITH_CHECKSUMS) {
@@ -269,12 +274,19 @@ public final class DataDirectory implements AutoCloseable {
         return opened.engine();
     }
 
-    private LmdbShard openPlaceholder(Path directory, Path parent, Partitioner partitioner, Mailbox mailbox, Exception cause) throws IOException {
+    private LmdbShard openPlaceholder(
+            Path directory, Path parent, Partitioner partitioner, Mailbox mailbox, Exception cause)
+            throws IOException {
         try {
             if (Files.getFileStore(path).getUsableSpace() < settings.reserveBytes()) {
                 Files.deleteIfExists(directory.resolve(DirectorySpace.FILE_NAME));
             }
-            LmdbShard placeholder = openShard(parent.resolve(directory.getFileName()), partitioner, mailbox, perShardSettings().withReserveBytes(0));
+            LmdbShard placeholder =
+                    openShard(
+                            parent.resolve(directory.getFileName()),
+                            partitioner,
+                            mailbox,
+                            perShardSettings().withReserveBytes(0));
             placeholder.close();
             placeholder.engine().writer().stop(cause);
             return placeholder;
@@ -304,8 +316,8 @@ public final class DataDirectory implements AutoCloseable {
 
     /**
      * Salvages a corrupt shard whose files are not open, and keeps its old data file in a new
-     * directory {@code corrupt-shard-K-N}. Blocks; an interrupt or a failure leaves the old file
-     * or the complete new one.
+     * directory {@code corrupt-shard-K-N}. Blocks; an interrupt or a failure leaves the old file or
+     * the complete new one.
      */
     public Salvage.Result salvage(
             int shard, Partitioner partitioner, ToLongFunction<byte[]> registerExpiry)
@@ -313,7 +325,12 @@ public final class DataDirectory implements AutoCloseable {
         return salvage(shard, partitioner, registerExpiry, false);
     }
 
-    private Salvage.Result salvage(int shard, Partitioner partitioner, ToLongFunction<byte[]> registerExpiry, boolean skipsBadSectors) throws IOException {
+    private Salvage.Result salvage(
+            int shard,
+            Partitioner partitioner,
+            ToLongFunction<byte[]> registerExpiry,
+            boolean skipsBadSectors)
+            throws IOException {
         int copy = 1;
         while (Files.exists(path.resolve(CORRUPT_SHARD_PREFIX + shard + "-" + copy))) {
             copy++;
@@ -323,22 +340,30 @@ public final class DataDirectory implements AutoCloseable {
                         .filter(partition -> shardMap().shardOf(partition) == shard)
                         .toList();
         Path keptIn = path.resolve(CORRUPT_SHARD_PREFIX + shard + "-" + copy);
-        Salvage.Result result = FileSalvage.run(
-                path.resolve(SHARD_PREFIX + shard),
-                keptIn,
-                new Salvage.Shard(
-                        partitioner,
-                        partitions,
-                        perShardSettings(),
-                        label.format() >= DirectoryLabel.FORMAT_WITH_CHECKSUMS,
-                        registerExpiry,
-                        System.currentTimeMillis(),
-                        random), skipsBadSectors);
+        Salvage.Result result =
+                FileSalvage.run(
+                        path.resolve(SHARD_PREFIX + shard),
+                        keptIn,
+                        new Salvage.Shard(
+                                partitioner,
+                                partitions,
+                                perShardSettings(),
+                                label.format() >= DirectoryLabel.FORMAT_WITH_CHECKSUMS,
+                                registerExpiry,
+                                System.currentTimeMillis(),
+                                random),
+                        skipsBadSectors);
         LOG.log(
                 System.Logger.Level.WARNING,
                 ("shard %s is salvaged: %s rows are intact and %s corrupt; partitions that lack"
-                        + " other records: %s, or votes: %s. Its old file is in %s")
-                        .formatted(shard, result.rows(), result.corruptRows(), result.lostRecords(), result.lostVotes(), keptIn));
+                                + " other records: %s, or votes: %s. Its old file is in %s")
+                        .formatted(
+                                shard,
+                                result.rows(),
+                                result.corruptRows(),
+                                result.lostRecords(),
+                                result.lostVotes(),
+                                keptIn));
         return result;
     }
 

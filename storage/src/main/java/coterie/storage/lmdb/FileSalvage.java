@@ -1,14 +1,14 @@
 package coterie.storage.lmdb;
 
-import java.util.stream.Stream;
 import coterie.storage.core.DiskSpace;
 import coterie.storage.core.Engine;
+import coterie.storage.core.Salvage;
+import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.io.IOException;
 import java.nio.file.Path;
-import coterie.storage.core.Salvage;
 import java.nio.file.StandardCopyOption;
+import java.util.stream.Stream;
 
 /**
  * Replaces a closed shard's data file with its {@link Salvage}. It only renames files, because not
@@ -30,7 +30,9 @@ final class FileSalvage {
      * @param keptIn a new directory for the corrupt file
      * @param skipsBadSectors if not, a read error fails the salvage
      */
-    static Salvage.Result run(Path directory, Path keptIn, Salvage.Shard shard, boolean skipsBadSectors) throws IOException {
+    static Salvage.Result run(
+            Path directory, Path keptIn, Salvage.Shard shard, boolean skipsBadSectors)
+            throws IOException {
         Path data = directory.resolve(LmdbTables.FILE_NAME);
         cleanUp(directory);
         try {
@@ -41,7 +43,10 @@ final class FileSalvage {
             if (result.corruptRows() > 0) {
                 Files.write(directory.resolve(UNSCRUBBED_NAME), new byte[0]);
             }
-            Files.move(directory.resolve(DIRECTORY_NAME).resolve(LmdbTables.FILE_NAME), directory.resolve(COMPLETE_NAME), StandardCopyOption.ATOMIC_MOVE);
+            Files.move(
+                    directory.resolve(DIRECTORY_NAME).resolve(LmdbTables.FILE_NAME),
+                    directory.resolve(COMPLETE_NAME),
+                    StandardCopyOption.ATOMIC_MOVE);
             DurableFile.syncDirectory(directory);
             Files.move(data, DurableFile.createDirectories(keptIn).resolve(LmdbTables.FILE_NAME));
             DurableFile.syncDirectory(keptIn);
@@ -52,15 +57,18 @@ final class FileSalvage {
         }
     }
 
-    private static Salvage.Result copy(Path directory, Salvage.Shard shard, boolean skipsBadSectors) throws IOException {
+    private static Salvage.Result copy(Path directory, Salvage.Shard shard, boolean skipsBadSectors)
+            throws IOException {
         Path temporary = directory.resolve(DIRECTORY_NAME);
         DiskSpace space = new DirectorySpace(directory, shard.settings().reserveBytes());
         requireSpace(directory, shard.hasChecksums(), space.usableBytes());
         try (FileChannel file = FileChannel.open(directory.resolve(LmdbTables.FILE_NAME));
                 LmdbTables copy = LmdbTables.open(temporary, shard.settings());
-                LmdbTables scratch = LmdbTables.open(temporary.resolve("scratch"), shard.settings())) {
+                LmdbTables scratch =
+                        LmdbTables.open(temporary.resolve("scratch"), shard.settings())) {
             DamagedFile damaged = new DamagedFile(file, skipsBadSectors);
-            Engine.Disk target = new Engine.Disk(copy, SegmentFile.inDirectory(directory), space, false);
+            Engine.Disk target =
+                    new Engine.Disk(copy, SegmentFile.inDirectory(directory), space, false);
             Salvage.Result result = Salvage.run(shard, damaged, target, scratch);
             damaged.requireOnlyBadSectorsSkipped();
             return result;
@@ -68,11 +76,17 @@ final class FileSalvage {
     }
 
     /** The corrupt file cannot tell how much of it is in use, so all of it counts. */
-    static void requireSpace(Path directory, boolean hasChecksums, long usableBytes) throws IOException {
+    static void requireSpace(Path directory, boolean hasChecksums, long usableBytes)
+            throws IOException {
         // Rows without checksums pass through the scratch tables.
-        long bytes = Files.size(directory.resolve(LmdbTables.FILE_NAME)) * (hasChecksums ? 1 : 2) + Compaction.MIN_FREE_BYTES;
+        long bytes =
+                Files.size(directory.resolve(LmdbTables.FILE_NAME)) * (hasChecksums ? 1 : 2)
+                        + Compaction.MIN_FREE_BYTES;
         try (Stream<Path> files = Files.list(directory)) {
-            bytes += files.filter(SegmentFile::isSegmentFile).mapToLong(file -> file.toFile().length()).sum();
+            bytes +=
+                    files.filter(SegmentFile::isSegmentFile)
+                            .mapToLong(file -> file.toFile().length())
+                            .sum();
         }
         if (usableBytes < bytes) {
             throw new IOException(

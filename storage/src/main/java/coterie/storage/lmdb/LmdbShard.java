@@ -1,6 +1,5 @@
 package coterie.storage.lmdb;
 
-import java.io.UncheckedIOException;
 import coterie.ring.Partitioner;
 import coterie.storage.Mailbox;
 import coterie.storage.ShardCorruption;
@@ -10,6 +9,7 @@ import coterie.storage.core.DiskSpace;
 import coterie.storage.core.Engine;
 import coterie.storage.core.StorageSettings;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package coterie.storage.lmdb;
 
-import java.io.InterruptedIOException;
 import coterie.storage.ShardTable;
 import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.SortedTables;
@@ -9,6 +8,7 @@ import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.core.TableUsage;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -223,8 +223,8 @@ final class LmdbTables implements SortedTables {
     }
 
     /**
-     * Makes each write validate its pages first. A write to an invalid page may
-     * crash the process only later, at another position, and the replay of the log would repeat it.
+     * Makes each write validate its pages first. A write to an invalid page may crash the process
+     * only later, at another position, and the replay of the log would repeat it.
      */
     synchronized void setValidatesWrites(boolean validates) {
         validatesWrites = validates;

@@ -1,15 +1,15 @@
 package coterie.storage.lmdb;
 
-import java.nio.file.FileSystemException;
-import java.nio.file.NoSuchFileException;
-import java.io.UncheckedIOException;
 import coterie.storage.log.LogMark;
 import coterie.storage.log.MarkStore;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Objects;

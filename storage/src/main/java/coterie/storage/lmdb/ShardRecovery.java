@@ -1,13 +1,13 @@
 package coterie.storage.lmdb;
 
-import coterie.storage.core.CorruptShardException;
-import java.nio.file.Files;
-import java.io.IOException;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.nio.file.Path;
 import coterie.storage.ShardCorruption;
+import coterie.storage.core.CorruptShardException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the files of a stopped shard fit for the next start: it opens them on trial, and salvages
@@ -21,7 +21,8 @@ public final class ShardRecovery {
     }
 
     interface Salvager {
-        void salvage(ToLongFunction<byte[]> registerExpiry, boolean skipsBadSectors) throws IOException;
+        void salvage(ToLongFunction<byte[]> registerExpiry, boolean skipsBadSectors)
+                throws IOException;
     }
 
     private final Path directory;
@@ -45,7 +46,8 @@ public final class ShardRecovery {
     void deferLongCheck() {
         isOnlySuspect = AccessTrace.isSuspect(directory);
         if (isOnlySuspect) {
-            throw new CorruptShardException("this is suspected after an earlier run, so all rows are being checked");
+            throw new CorruptShardException(
+                    "this is suspected after an earlier run, so all rows are being checked");
         }
     }
 
@@ -73,7 +75,8 @@ public final class ShardRecovery {
      * @param isLasting whether so many attempts have failed that read errors are bad sectors
      * @throws IOException with a message for the operator, if it must be tried again
      */
-    public void attempt(ToLongFunction<byte[]> registerExpiry, boolean isLasting) throws IOException {
+    public void attempt(ToLongFunction<byte[]> registerExpiry, boolean isLasting)
+            throws IOException {
         try {
             shard().close();
             if (isLasting) {
@@ -136,6 +139,9 @@ public final class ShardRecovery {
             return needsScrub ? "it is salvaged, and a scrub is finding its corrupt rows" : null;
         }
         String waitsFor = obstacle;
-        return corruption.problem() + (waitsFor == null || corruption.problem().endsWith(waitsFor) ? "" : "; " + waitsFor);
+        return corruption.problem()
+                + (waitsFor == null || corruption.problem().endsWith(waitsFor)
+                        ? ""
+                        : "; " + waitsFor);
     }
 }

@@ -1,13 +1,13 @@
 package coterie.storage.lmdb;
 
-import coterie.storage.log.LogMark;
-import java.nio.file.StandardOpenOption;
 import coterie.storage.ShardTable;
 import coterie.storage.core.CorruptShardException;
+import coterie.storage.log.LogMark;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 
 /** Validates a shard's data file before LMDB opens it. */
 final class StartupCheck {
@@ -53,7 +53,8 @@ final class StartupCheck {
             return;
         }
         // Nothing is written, but a missing permission is reported with the file's name.
-        try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+        try (FileChannel file =
+                FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             PageValidator pages = new PageValidator(file);
             pages.checkFreeList();
             for (ShardTable table : ShardTable.values()) {

@@ -1,6 +1,5 @@
 package coterie.storage.lmdb;
 
-import java.nio.file.AccessDeniedException;
 import coterie.storage.core.CorruptShardException;
 import java.io.IOException;
 import java.lang.foreign.FunctionDescriptor;
@@ -9,6 +8,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.nio.charset.Charset;
+import java.nio.file.AccessDeniedException;
 import java.util.Set;
 import org.lmdbjava.Env;
 import org.lmdbjava.LmdbException;

@@ -1,11 +1,11 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.ShardTable;
+import java.nio.channels.FileChannel;
 import java.util.Arrays;
 import java.util.EnumMap;
-import java.nio.channels.FileChannel;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import coterie.storage.ShardTable;
 
 /**
  * Validates the pages that one transaction is about to change. Writes come in key order, so one

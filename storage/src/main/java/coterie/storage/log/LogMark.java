@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param synced the log has held all entries up to this number, so a missing one is lost and not
  *     torn
  * @param released the tables have held all entries up to this number
- * @param hasSingleCopyRecords whether any record has N = 1, which 0.5.0 reads after a rollback
+ * @param hasSingleCopyRecords whether any record has N = 1, which unreadable tables could not tell
  */
 public record LogMark(long synced, long released, boolean hasSingleCopyRecords) {
 

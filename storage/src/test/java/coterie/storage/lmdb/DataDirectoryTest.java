@@ -1,6 +1,5 @@
 package coterie.storage.lmdb;
 
-import coterie.storage.log.LogMark;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,6 +12,7 @@ import coterie.storage.UpdateOutcome;
 import coterie.storage.core.Engine;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.lmdb.DirectoryRejectedException.Reason;
+import coterie.storage.log.LogMark;
 import coterie.storage.version.Content;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -202,7 +202,10 @@ final class DataDirectoryTest {
         assertThat(outcome.join()).isInstanceOf(UpdateOutcome.Durable.class);
         directory.simulateCrash();
 
-        assertThat(LogMark.decode(new MarkFile(path().resolve("shard-0")).read()).hasSingleCopyRecords()).isEqualTo(n == 1);
+        assertThat(
+                        LogMark.decode(new MarkFile(path().resolve("shard-0")).read())
+                                .hasSingleCopyRecords())
+                .isEqualTo(n == 1);
     }
 
     @Test

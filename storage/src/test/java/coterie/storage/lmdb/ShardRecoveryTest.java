@@ -1,36 +1,36 @@
 package coterie.storage.lmdb;
 
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import java.nio.ByteBuffer;
-import coterie.ring.ClusterId;
-import java.util.concurrent.CompletableFuture;
-import coterie.storage.core.CorruptShardException;
-import org.lmdbjava.Dbi;
-import coterie.storage.core.Engine;
-import org.lmdbjava.Env;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
-import java.io.IOException;
-import coterie.ring.Key;
-import coterie.storage.log.LogMark;
-import coterie.ring.NodeId;
-import org.junit.jupiter.params.ParameterizedTest;
-import coterie.storage.RecordLookup;
-import coterie.storage.ShardTable;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.StandardCopyOption;
-import coterie.storage.core.StorageSettings;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import org.lmdbjava.Txn;
-import java.io.UncheckedIOException;
-import coterie.storage.UpdateOutcome;
-import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.ring.ClusterId;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.RecordLookup;
+import coterie.storage.ShardTable;
+import coterie.storage.UpdateOutcome;
+import coterie.storage.core.CorruptShardException;
+import coterie.storage.core.Engine;
+import coterie.storage.core.StorageSettings;
+import coterie.storage.log.LogMark;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.lmdbjava.Dbi;
+import org.lmdbjava.Env;
+import org.lmdbjava.Txn;
 
 final class ShardRecoveryTest {
 
@@ -61,7 +61,9 @@ final class ShardRecoveryTest {
     }
 
     private void open() throws IOException {
-        directory = DataDirectory.open(root, new ClusterId("00000000000000aa"), new NodeId("n1"), SETTINGS);
+        directory =
+                DataDirectory.open(
+                        root, new ClusterId("00000000000000aa"), new NodeId("n1"), SETTINGS);
         engine = directory.openShard(0, LmdbTestStore.PARTITIONER, Runnable::run);
         recovery = directory.recovery(0);
     }
@@ -160,8 +162,10 @@ final class ShardRecoveryTest {
     void aFileWithoutAnyReadableSectorIsNotGivenUp() throws IOException {
         // Every read of a directory fails.
         try (FileChannel unreadable = FileChannel.open(root)) {
-            assertThatThrownBy(() -> new DamagedFile(unreadable, false)).isInstanceOf(UncheckedIOException.class);
-            assertThatThrownBy(new DamagedFile(unreadable, true)::requireOnlyBadSectorsSkipped).isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> new DamagedFile(unreadable, false))
+                    .isInstanceOf(UncheckedIOException.class);
+            assertThatThrownBy(new DamagedFile(unreadable, true)::requireOnlyBadSectorsSkipped)
+                    .isInstanceOf(IOException.class);
         }
     }
 
@@ -199,7 +203,8 @@ final class ShardRecoveryTest {
 
     @Test
     void aMarkThatIsLeftBesideAnOlderReleasesFileIsNamed() throws IOException {
-        try (Env<ByteBuffer> env = Env.create().setMapSize(1 << 24).setMaxDbs(1).open(file("").toFile())) {
+        try (Env<ByteBuffer> env =
+                Env.create().setMapSize(1 << 24).setMaxDbs(1).open(file("").toFile())) {
             Dbi<ByteBuffer> checksums = env.openDbi(ShardTable.CHECKSUMS.tableName());
             try (Txn<ByteBuffer> transaction = env.txnWrite()) {
                 checksums.drop(transaction, true);

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.cli.testkit.EmbeddedCluster;
-import coterie.cli.testkit.PartitionableCluster;
 import coterie.config.SettingSources;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -86,8 +85,11 @@ class CorruptFilesTest {
             cluster.start(2);
             cluster.awaitSafe();
 
-            assertThat(cluster.api(2).getJson("/v1/node/scrub").path("passes").asInt()).isPositive();
-            assertThat(cluster.api(0).get("/v1/kv/b/other?replica=n3").body()).asString().isEqualTo(value);
+            assertThat(cluster.api(2).getJson("/v1/node/scrub").path("passes").asInt())
+                    .isPositive();
+            assertThat(cluster.api(0).get("/v1/kv/b/other?replica=n3").body())
+                    .asString()
+                    .isEqualTo(value);
         }
     }
 
@@ -126,7 +128,13 @@ class CorruptFilesTest {
             cluster.start(2);
 
             awaitTea(cluster, 2, "get", "b", "k");
-            await("status names the cause", () -> cluster.run(0, "status").out().matches("(?s).*n3 has a corrupt shard-0/data.mdb: .*log-99.*"));
+            await(
+                    "status names the cause",
+                    () ->
+                            cluster.run(0, "status")
+                                    .out()
+                                    .matches(
+                                            "(?s).*n3 has a corrupt shard-0/data.mdb: .*log-99.*"));
             assertThat(metrics(cluster)).contains("coterie_storage_corrupt_shards 1.0");
             assertThat(cluster.run(0, "scrub", "n3", "--repair-timeout=100ms").status())
                     .isEqualTo(1);

@@ -1,6 +1,5 @@
 package coterie.cli.endtoend.cluster;
 
-import java.util.ArrayList;
 import static coterie.cli.testkit.PartitionableCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,6 +15,7 @@ import coterie.storage.lmdb.FileDamage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -79,7 +79,12 @@ class DamagedDiskTest {
         int firstShard = random.nextInt(2);
         // A damaged small file may cost all of a node's copies.
         List<Integer> victims = List.of(VICTIM, 1, 0).subList(0, Math.max(1, (int) (seed % 4)));
-        List<Path> shards = victims.stream().map(node -> directory.resolve("n" + (node + 1) + "/shard-" + (firstShard + node) % 2)).toList();
+        List<Path> shards =
+                victims.stream()
+                        .map(node ->
+                                directory.resolve(
+                                        "n" + (node + 1) + "/shard-" + (firstShard + node) % 2))
+                        .toList();
         String damage = "no damage yet";
         try (EmbeddedCluster cluster =
                 new EmbeddedCluster(directory, 3, new SettingSources()).awaitClusterId()) {
@@ -119,7 +124,14 @@ class DamagedDiskTest {
     }
 
     private static void awaitSafe(EmbeddedCluster cluster) {
-        await("the cluster is safe", () -> read(cluster.api(0), "/v1/cluster/safety").as(JsonNode.class).path("verdict").asText().equals("safe"));
+        await(
+                "the cluster is safe",
+                () ->
+                        read(cluster.api(0), "/v1/cluster/safety")
+                                .as(JsonNode.class)
+                                .path("verdict")
+                                .asText()
+                                .equals("safe"));
     }
 
     private String damageShards(List<Path> shards, RandomGenerator random) throws IOException {
@@ -130,7 +142,8 @@ class DamagedDiskTest {
             } else {
                 byte[] bytes = Files.readAllBytes(shard.resolve("data.mdb"));
                 bytes[random.nextInt(Long.BYTES)] ^= 1;
-                damages.add("a wrong page number in " + Files.write(shard.resolve("data.mdb"), bytes));
+                damages.add(
+                        "a wrong page number in " + Files.write(shard.resolve("data.mdb"), bytes));
             }
         }
         return String.join("; ", damages);

@@ -1,30 +1,30 @@
 package coterie.replication.quorum.replica;
 
-import coterie.replication.shard.BackgroundBudget;
-import java.util.stream.Collectors;
-import java.util.function.Consumer;
-import java.util.Iterator;
-import coterie.ring.Key;
-import java.util.function.LongConsumer;
-import coterie.storage.LossMarker;
 import coterie.replication.api.Losses;
-import java.util.Map;
+import coterie.replication.shard.BackgroundBudget;
+import coterie.replication.shard.PartitionScanner;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.storage.LossMarker;
 import coterie.storage.Merge;
 import coterie.storage.Page;
-import coterie.ring.PartitionId;
-import coterie.replication.shard.PartitionScanner;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.RecordLookup;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.Scan;
-import java.util.Set;
-import coterie.replication.shard.ShardContext;
+import coterie.storage.UpdateOutcome;
 import coterie.storage.version.Siblings;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import coterie.storage.UpdateOutcome;
-import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
 
 /**
  * Tracks the corrupt records that no replica could restore. Each stays on disk as an empty
@@ -64,7 +64,10 @@ final class LostKeys {
     }
 
     private void mark(PartitionId partition) {
-        shard.engine().updatePendingRepairs(new PendingRepairChange.MarkPending(LossMarker.KEYS.in(partition)), () -> {});
+        shard.engine()
+                .updatePendingRepairs(
+                        new PendingRepairChange.MarkPending(LossMarker.KEYS.in(partition)),
+                        () -> {});
     }
 
     private void put(Key key, boolean isConfirmed) {
@@ -87,7 +90,11 @@ final class LostKeys {
     /** Thread-safe. A marker counts as one key until the scan has found its keys. */
     Losses losses() {
         Losses current = known;
-        return new Losses(Math.max(current.keyCount(), marked().size()), current.keys(), List.of(), List.of());
+        return new Losses(
+                Math.max(current.keyCount(), marked().size()),
+                current.keys(),
+                List.of(),
+                List.of());
     }
 
     private List<PartitionId> marked() {
@@ -98,7 +105,9 @@ final class LostKeys {
     }
 
     private Set<PartitionId> partitionsOfKeys() {
-        return keys.keySet().stream().map(shard.rings()::partitionOf).collect(Collectors.toCollection(TreeSet::new));
+        return keys.keySet().stream()
+                .map(shard.rings()::partitionOf)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     boolean hasAnyIn(PartitionId partition) {
@@ -108,13 +117,16 @@ final class LostKeys {
     /** Notices the keys that were written since. It asks no peer about the others. */
     void review() {
         for (Key key : List.copyOf(keys.keySet())) {
-            shard.engine().read(key, lookup -> {
-                if (lookup.verified()) {
-                    remove(key);
-                } else if (!lookup.isLost()) {
-                    recover.accept(key);
-                }
-            });
+            shard.engine()
+                    .read(
+                            key,
+                            lookup -> {
+                                if (lookup.verified()) {
+                                    remove(key);
+                                } else if (!lookup.isLost()) {
+                                    recover.accept(key);
+                                }
+                            });
         }
         Set<PartitionId> unmarked = partitionsOfKeys();
         marked().forEach(unmarked::remove);
@@ -149,20 +161,27 @@ final class LostKeys {
         Search(PartitionId partition) {
             this.partition = partition;
             this.accepts = toAccept.remove(partition);
-            this.markedAt = shard.engine().pendingRepairs().getOrDefault(LossMarker.KEYS.in(partition), 0L);
+            this.markedAt =
+                    shard.engine().pendingRepairs().getOrDefault(LossMarker.KEYS.in(partition), 0L);
         }
 
         void start() {
-            new PartitionScanner<Scan.Entry>(shard, after -> new Scan(partition, after, PAGE_RECORDS, PAGE_BYTES), () -> true)
+            new PartitionScanner<Scan.Entry>(
+                            shard,
+                            after -> new Scan(partition, after, PAGE_RECORDS, PAGE_BYTES),
+                            () -> true)
                     .run(this::onPage, this::finish);
         }
 
         private void onPage(Page<Scan.Entry, Key> page, LongConsumer next) {
             long pauseNanos = shard.budget().spend(BackgroundBudget.readCostBytes(page));
-            List<Key> lost = page.entries().stream()
-                    .filter(entry -> entry.lookup() instanceof RecordLookup.Found found && found.isLost())
-                    .map(Scan.Entry::key)
-                    .toList();
+            List<Key> lost =
+                    page.entries().stream()
+                            .filter(entry ->
+                                    entry.lookup() instanceof RecordLookup.Found found
+                                            && found.isLost())
+                            .map(Scan.Entry::key)
+                            .toList();
             if (accepts) {
                 acceptEach(lost.iterator(), () -> next.accept(pauseNanos));
                 return;
@@ -181,14 +200,18 @@ final class LostKeys {
                 return;
             }
             Key key = lost.next();
-            shard.engine().update(key, new Merge(new ReplicatedRecord(Siblings.NONE, 1), true), outcome -> {
-                if (outcome instanceof UpdateOutcome.Durable) {
-                    remove(key);
-                } else {
-                    hasLostKeys = true;
-                }
-                acceptEach(lost, onDone);
-            });
+            shard.engine()
+                    .update(
+                            key,
+                            new Merge(new ReplicatedRecord(Siblings.NONE, 1), true),
+                            outcome -> {
+                                if (outcome instanceof UpdateOutcome.Durable) {
+                                    remove(key);
+                                } else {
+                                    hasLostKeys = true;
+                                }
+                                acceptEach(lost, onDone);
+                            });
         }
 
         private void finish() {
@@ -197,8 +220,11 @@ final class LostKeys {
                 scanNext();
             } else {
                 toAccept.remove(partition);
-                shard.engine().updatePendingRepairs(
-                        new PendingRepairChange.MarkRepaired(LossMarker.KEYS.in(partition), markedAt), LostKeys.this::scanNext);
+                shard.engine()
+                        .updatePendingRepairs(
+                                new PendingRepairChange.MarkRepaired(
+                                        LossMarker.KEYS.in(partition), markedAt),
+                                LostKeys.this::scanNext);
             }
         }
     }

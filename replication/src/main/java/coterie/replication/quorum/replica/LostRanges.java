@@ -1,26 +1,26 @@
 package coterie.replication.quorum.replica;
 
 import coterie.replication.api.BucketProperties;
-import java.util.stream.Collectors;
-import java.util.Comparator;
-import java.util.Iterator;
-import coterie.storage.LossMarker;
 import coterie.replication.api.Losses;
-import java.util.Map;
+import coterie.replication.shard.PeerCall;
+import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.replication.shard.PeerCall;
-import coterie.replication.transport.message.PeerReply;
+import coterie.ring.Replicas;
+import coterie.storage.LossMarker;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
-import coterie.replication.transport.message.RepairRequest;
-import coterie.ring.Replicas;
-import java.util.Set;
-import coterie.replication.shard.ShardContext;
 import coterie.storage.StoredRecord;
-import java.util.stream.Stream;
-import java.util.TreeSet;
+import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Decides on the partitions that have lost records whose keys are unknown. A comparison with one
@@ -49,13 +49,15 @@ public final class LostRanges {
 
     /** Whether the partition may yet turn out to be lost. */
     boolean isUndecided(PartitionId partition) {
-        return has(LossMarker.LOCAL_COPIES, partition) && !isLost(partition, StoredRecord.MAX_REPLICA_COUNT);
+        return has(LossMarker.LOCAL_COPIES, partition)
+                && !isLost(partition, StoredRecord.MAX_REPLICA_COUNT);
     }
 
     /** Whether keys with this N may be gone from all their replicas. */
     boolean isLost(PartitionId partition, int n) {
         return has(LossMarker.ALL_COPIES, partition)
-                || (has(LossMarker.LOCAL_COPIES, partition) && isOnlyReplica(partition, Replicas.MAX_COUNT))
+                || (has(LossMarker.LOCAL_COPIES, partition)
+                        && isOnlyReplica(partition, Replicas.MAX_COUNT))
                 || (has(LossMarker.SINGLE_COPIES, partition) && isOnlyReplica(partition, n));
     }
 
@@ -69,8 +71,15 @@ public final class LostRanges {
     }
 
     private void publish() {
-        losses = new Losses(0, List.of(), List.of(),
-                partitions.stream().filter(partition -> isLost(partition, 1)).map(PartitionId::value).toList());
+        losses =
+                new Losses(
+                        0,
+                        List.of(),
+                        List.of(),
+                        partitions.stream()
+                                .filter(partition -> isLost(partition, 1))
+                                .map(PartitionId::value)
+                                .toList());
     }
 
     /** Clears or confirms the markers whose partitions have been compared. */
@@ -78,10 +87,11 @@ public final class LostRanges {
         partitions = shardPartitions;
         publish();
         Map<PendingRepair, Long> rows = shard.engine().pendingRepairs();
-        Set<PartitionId> uncompared = rows.keySet().stream()
-                .filter(row -> row.reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS)
-                .map(PendingRepair::partition)
-                .collect(Collectors.toSet());
+        Set<PartitionId> uncompared =
+                rows.keySet().stream()
+                        .filter(row -> row.reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS)
+                        .map(PendingRepair::partition)
+                        .collect(Collectors.toSet());
         for (PendingRepair row : rows.keySet()) {
             PartitionId partition = row.partition();
             LossMarker marker = LossMarker.ofPeer(row.peer());
@@ -100,16 +110,21 @@ public final class LostRanges {
     private void decide(PartitionId partition) {
         Replicas replicas = shard.placement().readReplicas(partition);
         // The fewest replicas with which this node shares a bucket. N = 1 has its own marker.
-        List<NodeId> holders = Stream.concat(Stream.of(BucketProperties.DEFAULT), shard.rings().metadata().buckets().values().stream())
-                .map(bucket -> replicas.nodes(bucket.n()))
-                .filter(nodes -> nodes.size() > 1 || replicas.nodes().size() == 1)
-                .filter(nodes -> nodes.contains(shard.self()))
-                .min(Comparator.comparingInt(List::size))
-                .orElse(List.of());
+        List<NodeId> holders =
+                Stream.concat(
+                                Stream.of(BucketProperties.DEFAULT),
+                                shard.rings().metadata().buckets().values().stream())
+                        .map(bucket -> replicas.nodes(bucket.n()))
+                        .filter(nodes -> nodes.size() > 1 || replicas.nodes().size() == 1)
+                        .filter(nodes -> nodes.contains(shard.self()))
+                        .min(Comparator.comparingInt(List::size))
+                        .orElse(List.of());
         if (holders.isEmpty() || has(LossMarker.ALL_COPIES, partition)) {
             clear(LossMarker.LOCAL_COPIES.in(partition));
         } else if (deciding.add(partition)) {
-            findWholeReplica(partition, holders.stream().filter(node -> !node.equals(shard.self())).iterator());
+            findWholeReplica(
+                    partition,
+                    holders.stream().filter(node -> !node.equals(shard.self())).iterator());
         }
     }
 
@@ -118,33 +133,39 @@ public final class LostRanges {
             onDecided(partition, true);
             return;
         }
-        new PeerCall(shard, peers.next(), RecordRecovery.TIMEOUT_NANOS).send(
-                id -> new RepairRequest.IsWhole(id, shard.epoch(), partition),
-                reply -> {
-                    if (reply.isVerified()) {
-                        onDecided(partition, false);
-                    } else {
-                        findWholeReplica(partition, peers);
-                    }
-                },
-                failure -> {
-                    deciding.remove(partition);
-                    PeerReply.Refused rejection = failure.rejection();
-                    // An older release has no markers.
-                    if (rejection != null && rejection.reason() == PeerReply.Reason.UNSUPPORTED) {
-                        onDecided(partition, false);
-                    }
-                });
+        new PeerCall(shard, peers.next(), RecordRecovery.TIMEOUT_NANOS)
+                .send(
+                        id -> new RepairRequest.IsWhole(id, shard.epoch(), partition),
+                        reply -> {
+                            if (reply.isVerified()) {
+                                onDecided(partition, false);
+                            } else {
+                                findWholeReplica(partition, peers);
+                            }
+                        },
+                        failure -> {
+                            deciding.remove(partition);
+                            PeerReply.Refused rejection = failure.rejection();
+                            // An older release has no markers.
+                            if (rejection != null
+                                    && rejection.reason() == PeerReply.Reason.UNSUPPORTED) {
+                                onDecided(partition, false);
+                            }
+                        });
     }
 
     private void onDecided(PartitionId partition, boolean isLost) {
         deciding.remove(partition);
         PendingRepair undecided = LossMarker.LOCAL_COPIES.in(partition);
         if (isLost && has(LossMarker.LOCAL_COPIES, partition)) {
-            shard.engine().updatePendingRepairs(new PendingRepairChange.MarkPending(LossMarker.ALL_COPIES.in(partition)), () -> {
-                publish();
-                clear(undecided);
-            });
+            shard.engine()
+                    .updatePendingRepairs(
+                            new PendingRepairChange.MarkPending(
+                                    LossMarker.ALL_COPIES.in(partition)),
+                            () -> {
+                                publish();
+                                clear(undecided);
+                            });
         } else {
             clear(undecided);
         }
@@ -162,6 +183,8 @@ public final class LostRanges {
 
     /** Any commit will do, because a new loss is marked only while the shard is closed. */
     private void clear(PendingRepair row) {
-        shard.engine().updatePendingRepairs(new PendingRepairChange.MarkRepaired(row, Long.MAX_VALUE), this::publish);
+        shard.engine()
+                .updatePendingRepairs(
+                        new PendingRepairChange.MarkRepaired(row, Long.MAX_VALUE), this::publish);
     }
 }

@@ -1,7 +1,6 @@
 package coterie.replication.quorum.replica;
 
 import coterie.replication.api.Losses;
-import coterie.storage.RecordLookup;
 import coterie.replication.repair.hint.DroppedHintRepair;
 import coterie.replication.shard.CorruptKeys;
 import coterie.replication.shard.ShardContext;
@@ -12,6 +11,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.Replicas;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
+import coterie.storage.RecordLookup;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -242,7 +242,13 @@ public final class LostWritesTracker {
                     shard.placement().readReplicas(shard.rings().partitionOf(key)).nodes().stream()
                             .filter(node -> !node.equals(shard.self()))
                             .toList();
-            new RecordRecovery(shard, key, peers, isLost -> onDecided(key, isLost), () -> recoveringKeys.remove(key)).start();
+            new RecordRecovery(
+                            shard,
+                            key,
+                            peers,
+                            isLost -> onDecided(key, isLost),
+                            () -> recoveringKeys.remove(key))
+                    .start();
         }
     }
 
@@ -313,7 +319,9 @@ public final class LostWritesTracker {
     public boolean mustKeep(PartitionId partition) {
         return lostKeys.hasAnyIn(partition)
                 || lostRanges.isLost(partition, 1)
-                || (recoveringKeys.stream().map(shard.rings()::partitionOf).anyMatch(partition::equals)
+                || (recoveringKeys.stream()
+                                .map(shard.rings()::partitionOf)
+                                .anyMatch(partition::equals)
                         && peers(partition).stream().allMatch(shard::isResponsive));
     }
 }

@@ -1,7 +1,5 @@
 package coterie.replication.quorum.replica;
 
-import java.util.function.Consumer;
-import coterie.storage.RecordLookup;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.ShardContext;
@@ -10,6 +8,7 @@ import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Merge;
+import coterie.storage.RecordLookup;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
@@ -18,6 +17,7 @@ import coterie.storage.version.Siblings;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * Recovers a corrupt local record by merging the records of every other node that may hold the key.
@@ -70,7 +70,12 @@ final class RecordRecovery extends Operation<Boolean> {
      * @param onDecided receives whether the key is lost, unless the recovery fails
      * @param onDone runs when another recovery of the key may start
      */
-    RecordRecovery(ShardContext shard, Key key, List<NodeId> peers, Consumer<Boolean> onDecided, Runnable onDone) {
+    RecordRecovery(
+            ShardContext shard,
+            Key key,
+            List<NodeId> peers,
+            Consumer<Boolean> onDecided,
+            Runnable onDone) {
         super(
                 shard,
                 TIMEOUT_NANOS,

@@ -108,11 +108,14 @@ public final class Replica {
 
     private boolean isInLostRange(PeerRequest.Read request, RecordLookup lookup) {
         return lookup.siblings().context().isEmpty()
-                && lostWritesTracker.lostRanges().isLost(shard.rings().partitionOf(request.key()), request.n());
+                && lostWritesTracker
+                        .lostRanges()
+                        .isLost(shard.rings().partitionOf(request.key()), request.n());
     }
 
     /** A page of a lost range could omit keys silently. */
-    private boolean rejectIfLost(NodeId from, PeerRequest<?> request, PartitionId partition, int n) {
+    private boolean rejectIfLost(
+            NodeId from, PeerRequest<?> request, PartitionId partition, int n) {
         boolean isLost = lostWritesTracker.lostRanges().isLost(partition, n);
         if (isLost) {
             shard.reply(from, new PeerReply.Refused(request.id(), shard.epoch(), Reason.DATA_LOST));

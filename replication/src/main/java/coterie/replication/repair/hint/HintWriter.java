@@ -1,8 +1,7 @@
 package coterie.replication.repair.hint;
 
-import java.util.function.Consumer;
-import coterie.replication.shard.Environment;
 import coterie.replication.api.Lag;
+import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
@@ -16,6 +15,7 @@ import coterie.storage.StoredRecord;
 import coterie.storage.UpdateOutcome;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /**
  * Stores hints for the primaries that have not acknowledged a write whose client already has its

@@ -149,7 +149,9 @@ final class Handover {
                     && record.replicaCount() <= position) {
                 if (shouldDrop && !record.verified()) {
                     // A lost key stays, but has no value that could return after a purge.
-                    hasUnverifiedRecords |= !(entry.lookup().isLost() && lostWritesTracker.isKnownLost(entry.key()));
+                    hasUnverifiedRecords |=
+                            !(entry.lookup().isLost()
+                                    && lostWritesTracker.isKnownLost(entry.key()));
                     lostWritesTracker.recoverRecord(entry.key());
                 } else {
                     surplus.add(new PageHandover.SurplusRecord(entry.key(), record));

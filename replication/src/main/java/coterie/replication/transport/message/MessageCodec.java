@@ -132,9 +132,12 @@ public final class MessageCodec {
                     RepairRequest.CollectTombstones.decode(id, epoch, in, false);
             case RepairRequest.CollectTombstones.KIND_WITH_CONTEXTS ->
                     RepairRequest.CollectTombstones.decode(id, epoch, in, true);
-            case PeerRequest.AcceptLoss.KIND -> new PeerRequest.AcceptLoss(id, epoch, MessageFields.readPartition(in));
-            case PeerReply.LossAccepted.KIND -> new PeerReply.LossAccepted(id, epoch, in.u8() + 1, (in.u8() & 1) != 0);
-            case RepairRequest.IsWhole.KIND -> new RepairRequest.IsWhole(id, epoch, MessageFields.readPartition(in));
+            case PeerRequest.AcceptLoss.KIND ->
+                    new PeerRequest.AcceptLoss(id, epoch, MessageFields.readPartition(in));
+            case PeerReply.LossAccepted.KIND ->
+                    new PeerReply.LossAccepted(id, epoch, in.u8() + 1, (in.u8() & 1) != 0);
+            case RepairRequest.IsWhole.KIND ->
+                    new RepairRequest.IsWhole(id, epoch, MessageFields.readPartition(in));
             case RepairRequest.VerifiedWithAll.KIND ->
                     RepairRequest.VerifiedWithAll.decode(id, epoch, in);
             case RepairRequest.FetchRecords.KIND ->

@@ -50,7 +50,12 @@ public sealed interface PeerReply extends Message
      *     neither set nor read this flag
      */
     record ReadReply(
-            long id, Epoch epoch, ReplicatedRecord record, boolean verified, boolean matchesDigest, boolean isLost)
+            long id,
+            Epoch epoch,
+            ReplicatedRecord record,
+            boolean verified,
+            boolean matchesDigest,
+            boolean isLost)
             implements PeerReply {
 
         static final int KIND = 0x81;
@@ -65,7 +70,8 @@ public sealed interface PeerReply extends Message
 
         /** Returns a copy without the record, for a requester that already has it. */
         public ReadReply asDigestMatch() {
-            return new ReadReply(id, epoch, new ReplicatedRecord(Siblings.NONE, 0), verified, true, isLost);
+            return new ReadReply(
+                    id, epoch, new ReplicatedRecord(Siblings.NONE, 0), verified, true, isLost);
         }
 
         @Override
@@ -75,7 +81,10 @@ public sealed interface PeerReply extends Message
 
         @Override
         public void encode(Output out) {
-            out.u8((verified ? VERIFIED : 0) | (matchesDigest ? MATCHES_DIGEST : 0) | (isLost ? LOST : 0));
+            out.u8(
+                    (verified ? VERIFIED : 0)
+                            | (matchesDigest ? MATCHES_DIGEST : 0)
+                            | (isLost ? LOST : 0));
             out.u8(record.replicaCount());
             VersionCodec.encode(out, record.siblings());
         }
@@ -514,7 +523,8 @@ public sealed interface PeerReply extends Message
      *
      * @param shardCount the number of shards of the node
      */
-    record LossAccepted(long id, Epoch epoch, int shardCount, boolean hadLoss) implements PeerReply {
+    record LossAccepted(long id, Epoch epoch, int shardCount, boolean hadLoss)
+            implements PeerReply {
         static final int KIND = 0x9E;
 
         @Override

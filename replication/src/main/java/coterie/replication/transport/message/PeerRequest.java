@@ -351,7 +351,8 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
     }
 
     /** An operator gives up all lost keys and ranges of the partition's shard. */
-    record AcceptLoss(long id, Epoch epoch, PartitionId partition) implements PeerRequest<PeerReply.LossAccepted> {
+    record AcceptLoss(long id, Epoch epoch, PartitionId partition)
+            implements PeerRequest<PeerReply.LossAccepted> {
         static final int KIND = 0x1E;
 
         @Override

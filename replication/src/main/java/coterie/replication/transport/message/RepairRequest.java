@@ -480,7 +480,8 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
     }
 
     /** Asks whether the replica has, or has restored, all records that it ever stored. */
-    record IsWhole(long id, Epoch epoch, PartitionId partition) implements RepairRequest<RepairReply.Verified> {
+    record IsWhole(long id, Epoch epoch, PartitionId partition)
+            implements RepairRequest<RepairReply.Verified> {
         static final int KIND = 0x1F;
 
         @Override

@@ -36,7 +36,8 @@ class ClusterVersionTest {
         ClusterMetadata version06 =
                 apply(version05, new Command.Upgrade(ClusterVersion.V0_6, Epoch.FIRST));
 
-        List<ClusterMetadata> states = List.of(INITIAL, version02, version03, version04, version05, version06);
+        List<ClusterMetadata> states =
+                List.of(INITIAL, version02, version03, version04, version05, version06);
         assertThat(states).map(ClusterMetadata::version).containsExactly(ClusterVersion.values());
         assertThat(states).map(MetadataCodec::formatOf).containsExactly(1, 3, 5, 6, 7, 8);
     }
