@@ -84,9 +84,13 @@ final class CommitLogReplay {
     ShardState recover() throws IOException {
         ShardState storedState = tables.readState();
         requireReleasedEntries(storedState);
-        if (storedState == null) {
-            return new ShardState(0, 0, false, 0, true, 0);
-        }
+        return storedState == null
+                ? new ShardState(0, 0, false, 0, true, 0)
+                : recoverFrom(storedState);
+    }
+
+    /** Replays the entries after a state that the caller has checked. */
+    ShardState recoverFrom(ShardState storedState) throws IOException {
         if (storedState.isCleanShutdown()) {
             treeRecovery.recoverAfterShutdown(storedState);
             return storedState;

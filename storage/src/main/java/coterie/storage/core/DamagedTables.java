@@ -9,6 +9,11 @@ public interface DamagedTables {
     /** Visits a table's rows, and returns whether its structure is intact. */
     boolean forEachRow(ShardTable table, BiConsumer<byte[], byte[]> visitor);
 
+    /** Whether the damage may hide exactly the last transaction. */
+    default boolean mayLackLastTransaction() {
+        return false;
+    }
+
     /** Visits everything that looks like a row, of any table and age, in any order. */
     default void forEachStrayRow(BiConsumer<byte[], byte[]> visitor) {}
 }

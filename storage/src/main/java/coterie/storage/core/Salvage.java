@@ -9,6 +9,7 @@ import coterie.storage.binary.MalformedException;
 import coterie.storage.core.SalvagedChecksums.Verdict;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.LogMark;
+import coterie.storage.log.LogTail;
 import coterie.storage.table.RegisterRowReader;
 import coterie.storage.table.RowKeys;
 import java.io.IOException;
@@ -121,16 +122,18 @@ public final class Salvage {
         LogMark mark = log.markAtStart();
         long released = mark == null ? 0 : mark.released();
         damaged.forEachRow(ShardTable.SHARD, this::onStateRow);
-        ShardState state = storedState;
-        boolean isCurrent = state != null && state.commitNumber() >= released;
-        if (state == null || !isCurrent) {
-            isCurrent = mark != null && lastCommitOfTrees() >= released;
-            long runId = mark == null ? 0 : log.runThatContinues(released);
-            state = new ShardState(0, 0, false, released, true, runId);
-        }
-        if (isCurrent) {
+        ShardState state = stateIfCurrent(released);
+        if (state != null) {
             copyTables();
         } else {
+            state =
+                    new ShardState(
+                            0,
+                            0,
+                            false,
+                            released,
+                            true,
+                            mark == null ? 0 : log.runThatContinues(released));
             lostRecords.addAll(shard.partitions());
             lostVotes.addAll(shard.partitions());
         }
@@ -146,9 +149,43 @@ public final class Salvage {
                                 shard.settings().memtableBytes(),
                                 hash,
                                 LOG)
-                        .recover();
+                        .recoverFrom(state);
         // A lower number would look like a rollback of the whole node.
         return finish(state, Math.max(state.commitNumber(), mark == null ? 0 : mark.synced()));
+    }
+
+    /** The state from which the log continues, or null if the tables may have gone back in time. */
+    private @Nullable ShardState stateIfCurrent(long released) throws IOException {
+        ShardState stored = storedState;
+        if (stored != null && stored.commitNumber() >= released) {
+            return stored;
+        }
+        if (!damaged.mayLackLastTransaction()) {
+            // A verified state is not the damaged part, so the tables are as old as it says.
+            boolean isCurrent =
+                    !isStateVerified
+                            && log.markAtStart() != null
+                            && lastCommitOfTrees() >= released;
+            return isCurrent
+                    ? new ShardState(0, 0, false, released, true, log.runThatContinues(released))
+                    : null;
+        }
+        if (stored == null) {
+            return null;
+        }
+        LogTail tail = log.tail(stored.runId(), stored.commitNumber());
+        if (tail.entryNumbers().isEmpty() && stored.commitNumber() + 1 == released) {
+            // The lost transaction was a start or a shutdown, which changes no row.
+            return new ShardState(
+                    0,
+                    stored.sequence(),
+                    false,
+                    released,
+                    stored.mayHaveLostData(),
+                    log.runThatContinues(released));
+        }
+        // It was part of a flush, which the log may be able to repeat.
+        return !tail.hasGap() && tail.entryNumbers().contains(released) ? stored : null;
     }
 
     private void onStateRow(byte[] key, byte[] value) {

@@ -38,6 +38,7 @@ final class DamagedFile implements DamagedTables {
     private final long fileBytes;
     private final int pageBytes;
     private final long lastCommit;
+    private final boolean hasBothCommits;
     private final boolean skipsBadSectors;
     private final Set<Long> unreadableOffsets = new HashSet<>();
     private final Map<String, ByteBuffer> trees = new HashMap<>();
@@ -54,7 +55,9 @@ final class DamagedFile implements DamagedTables {
         metas.sort(Comparator.comparingLong(meta -> meta.getLong(PageValidator.COMMIT_OFFSET)));
         // A meta page's own number may be the corrupt part, so the shard's state can overrule it.
         long older = useCommitOf(metas.getFirst());
+        boolean hasOlder = !trees.isEmpty();
         long newer = useCommitOf(metas.getLast());
+        this.hasBothCommits = hasOlder && !trees.isEmpty();
         this.lastCommit =
                 trees.isEmpty() || (newer >= 0 && newer < older)
                         ? useCommitOf(metas.getFirst())
@@ -118,6 +121,11 @@ final class DamagedFile implements DamagedTables {
                     }
                 });
         return commit[0];
+    }
+
+    @Override
+    public boolean mayLackLastTransaction() {
+        return !hasBothCommits;
     }
 
     @Override

@@ -12,6 +12,7 @@ import java.io.InputStreamReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -75,6 +76,30 @@ final class FileDamageTest {
         Files.writeString(
                 Path.of("target", "disk-damage.txt"), outcomes + "\n" + damagesByLoss + "\n");
         assertThat(outcomes).containsKeys(Outcome.CORRUPT_VALUE, Outcome.LOST_LOG, Outcome.BY_READ);
+    }
+
+    /** The other meta page describes the tables one transaction earlier, perhaps within a flush. */
+    @Test
+    @Tag("ci")
+    void aDestroyedMetaPageCostsNoRowThatTheLogStillHas() throws Exception {
+        createImages();
+        try (ChildProcess child = startChild()) {
+            for (String image : List.of("killed", "stopped")) {
+                for (int page = 0; page < 2; page++) {
+                    Path damaged =
+                            SampleDirectory.copy(
+                                    directory.resolve(image), directory.resolve("damaged"));
+                    Path file = damaged.resolve("shard-0").resolve(LmdbTables.FILE_NAME);
+                    byte[] bytes = Files.readAllBytes(file);
+                    Arrays.fill(bytes, page * 4_096, (page + 1) * 4_096, (byte) 0);
+                    Files.write(file, bytes);
+
+                    assertThat(ask(child, "0 false false"))
+                            .as("%s, page %s", image, page)
+                            .isEqualTo(Outcome.AT_START + " " + Loss.NOTHING);
+                }
+            }
+        }
     }
 
     private Map<Outcome, Integer> runCases(int count) throws Exception {
