@@ -332,12 +332,7 @@ final class RouteTable {
         routes.at("/metrics", onGetOrHead(STATUS, withoutQueryParameters(node::metrics)));
         routes.at("/health/live", onGetOrHead(OTHER, withoutQueryParameters(node::live)));
         RouterBuilder.Endpoint ready =
-                (exchange, target) -> {
-                    if (dependencies.gate().isOpen()) {
-                        routing.describeNode(exchange);
-                    }
-                    node.ready(exchange, target);
-                };
+                (exchange, target) -> node.ready(exchange, target, routing::describeNode);
         routes.at("/health/ready", onGetOrHead(OTHER, routing.inSameCluster(ready)));
 
         byte[] openApi = openApi();

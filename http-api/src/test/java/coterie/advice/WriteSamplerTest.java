@@ -13,6 +13,7 @@ import coterie.replication.transport.message.WriteRequest;
 import coterie.storage.version.Content;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -29,6 +30,12 @@ class WriteSamplerTest {
             new WriteSampler(
                     node.ordinaryKeys(), node, () -> TimeUnit.MILLISECONDS.toNanos(millis));
     private int writeCount;
+
+    /** A starting node forwards its writes. */
+    @BeforeEach
+    void awaitStart() {
+        advanceMillis(50);
+    }
 
     private void advanceMillis(int duration) {
         for (int i = 0; i < duration; i++) {
@@ -53,7 +60,7 @@ class WriteSamplerTest {
 
     @Test
     void sampleRecordsReplicaLatenciesAndFreshCount() {
-        advanceMillis(50); // lets the start-up disk writes finish
+
         cluster.setMessageFilter((to, message) ->
                 !(to.value().equals("n3") && message instanceof WriteRequest.Replicate));
         write(2, 1);

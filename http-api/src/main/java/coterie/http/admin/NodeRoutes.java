@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -224,7 +225,8 @@ public final class NodeRoutes {
     }
 
     /** With {@code healthy=true}, a load balancer learns from the status to prefer other nodes. */
-    public void ready(HttpExchange exchange, RequestTarget target) {
+    public void ready(
+            HttpExchange exchange, RequestTarget target, Consumer<HttpExchange> addHeaders) {
         byte[] parameter = target.parseAllowedParameters(Set.of("healthy")).get("healthy");
         String healthy =
                 parameter == null ? "false" : new String(parameter, StandardCharsets.UTF_8);
@@ -238,6 +240,7 @@ public final class NodeRoutes {
             reason = "the node's health is " + Json.enumLabel(health) + "; prefer another node";
         }
         if (reason == null) {
+            addHeaders.accept(exchange);
             exchange.sendJson(200, Map.of("status", "ready"));
         } else {
             exchange.sendProblem(Problem.notReady(reason));

@@ -9,13 +9,16 @@ import coterie.ring.PartitionId;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.Hint;
+import coterie.storage.LossMarker;
 import coterie.storage.PendingRepair;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
+import coterie.storage.table.RowKeys;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class HintCodecTest {
@@ -115,8 +118,20 @@ class HintCodecTest {
     }
 
     @Test
+    void lossMarkersSurviveTheirEncoding() throws MalformedException {
+        for (LossMarker marker : LossMarker.values()) {
+            PendingRepair row = marker.in(PartitionId.of(7));
+            assertThat(PendingRepairCodec.decode(ByteBuffer.wrap(RowKeys.pendingRepair(row))))
+                    .isEqualTo(row);
+        }
+    }
+
+    @Test
     void pendingRepairKeysMatchGoldenBytes() throws MalformedException {
-        for (PendingRepair.Reason reason : PendingRepair.Reason.values()) {
+        for (PendingRepair.Reason reason :
+                List.of(
+                        PendingRepair.Reason.MISSED_HINT,
+                        PendingRepair.Reason.POSSIBLE_DATA_LOSS)) {
             PendingRepair pendingRepair = new PendingRepair(PartitionId.of(0x123), TARGET, reason);
             Output out = new Output();
             PendingRepairCodec.encode(out, pendingRepair);
