@@ -45,6 +45,9 @@ final class LocalDiskId {
                 shards.stream()
                         .map(shard -> shard.context().engine())
                         .filter(StorageEngine::mayHaveLostData)
+                        // A stand-in for a stopped shard is empty, but knows its position.
+                        .filter(engine ->
+                                !engine.isStopped() || engine.recoveredCommitNumber() == 0)
                         .toList();
         this.isPositionKnown =
                 damaged.isEmpty()

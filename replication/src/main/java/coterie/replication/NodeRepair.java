@@ -131,6 +131,11 @@ public final class NodeRepair {
      * The age of this node's oldest hint; see {@link HintAges}. Runs on the first shard's mailbox.
      */
     long oldestHintMillis() {
+        // The hints of a stopped shard are out of sight, but return when it is reopened or
+        // salvaged.
+        if (shards.stream().anyMatch(shard -> shard.context().engine().isStopped())) {
+            return HintAges.UNKNOWN;
+        }
         Environment environment = shards.first().context().environment();
         List<HintBacklog> hints =
                 shards.stream()

@@ -13,6 +13,8 @@ import coterie.storage.ReplicatedRecord;
 import coterie.storage.ShardTable;
 import coterie.storage.Slot;
 import coterie.storage.StoreHint;
+import coterie.storage.core.CorruptShardException;
+import coterie.storage.core.Engine;
 import coterie.storage.version.Tombstone;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -54,6 +56,14 @@ class OldestHintTest {
     @Test
     void nodeWithoutHintsReportsNone() {
         assertThat(pingForHintAge()).isEqualTo(Gossip.Pong.NO_HINT);
+    }
+
+    @Test
+    void corruptShardMayHaveHintsThatItsSalvageBringsBack() {
+        fixture.diskOfN1().loseRow(ShardTable.RECORDS, new byte[0]);
+        ((Engine) fixture.n1().engine()).stopAsCorrupt(new CorruptShardException("it is damaged"));
+
+        assertThat(pingForHintAge()).isEqualTo(HintAges.UNKNOWN);
     }
 
     @Test

@@ -70,7 +70,7 @@ public final class Engine implements StorageEngine {
     private final CommitLog log;
     private final WriteBuffers buffers;
     private final DotSequence dotSequence;
-    private final long recoveredCommitNumber;
+    private volatile long recoveredCommitNumber;
     private final DiskSpaceGuard diskSpace;
     private final UpdateQueue queue;
     private final GroupCommit groupCommit;
@@ -220,7 +220,18 @@ public final class Engine implements StorageEngine {
                         String.valueOf(corruption.getMessage()), corruption.isReadError());
     }
 
-    /** Makes an empty shard stand for one that cannot be opened. Thread-safe. */
+    /**
+     * Makes a closed, empty shard stand for one that cannot be opened.
+     *
+     * @param reachedCommit that shard's last commit, or 0 if unknown. Its votes outlast its
+     *     recovery, so the rollback check must cover it
+     */
+    public void standIn(Exception cause, long reachedCommit) {
+        recoveredCommitNumber = reachedCommit;
+        writer.stop(cause);
+    }
+
+    /** Stops the shard as if a read had found this corruption. Thread-safe. */
     public void stopAsCorrupt(CorruptShardException corruption) {
         tables.reportFatalCorruption(corruption);
     }

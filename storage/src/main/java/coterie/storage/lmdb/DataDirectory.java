@@ -288,7 +288,7 @@ public final class DataDirectory implements AutoCloseable {
                             mailbox,
                             perShardSettings().withReserveBytes(0));
             placeholder.close();
-            placeholder.engine().writer().stop(cause);
+            placeholder.engine().standIn(cause, new MarkFile(directory).lastSyncedOrZero());
             return placeholder;
         } catch (IOException | UncheckedIOException e) {
             e.addSuppressed(cause);

@@ -63,6 +63,15 @@ final class MarkFile implements MarkStore {
         }
     }
 
+    long lastSyncedOrZero() {
+        try {
+            LogMark mark = LogMark.decode(read());
+            return mark == null ? 0 : mark.synced();
+        } catch (UncheckedIOException _) {
+            return 0;
+        }
+    }
+
     /** Gives up a mark in a bad sector. */
     void deleteIfUnreadable() throws IOException {
         try {

@@ -116,6 +116,20 @@ final class ShardRecoveryTest {
     }
 
     @Test
+    void theRollbackCheckLearnsHowFarACorruptShardHadCome() throws IOException {
+        long reached = engine.lastCommitNumber();
+        flipBit(0);
+        restart();
+        long standIn = engine.recoveredCommitNumber();
+        attempt();
+        restart();
+
+        assertThat(standIn)
+                .isGreaterThanOrEqualTo(reached)
+                .isEqualTo(engine.recoveredCommitNumber());
+    }
+
+    @Test
     void corruptRowsAreReportedAcrossRestartsUntilAScrubHasFoundThem() throws IOException {
         flipBit(new String(flipBit(0), StandardCharsets.ISO_8859_1).indexOf(VALUE));
         restart();

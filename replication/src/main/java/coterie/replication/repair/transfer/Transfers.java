@@ -79,7 +79,9 @@ public final class Transfers {
     public TransferStatus status() {
         TransferStatus published = status;
         boolean isHandingOver = published.handoversLeft() > 0;
-        return isHandingOver && shard.engine().hintBacklogs().isEmpty()
+        return isHandingOver
+                        && !shard.engine().isStopped()
+                        && shard.engine().hintBacklogs().isEmpty()
                 ? published.withoutHintHandover()
                 : published;
     }
