@@ -182,7 +182,10 @@ final class StrongForwardOperation extends Operation<StrongOutcome>
             abandonCandidate(from, ReplicaState.NOT_READY);
             return;
         }
-        if (reply.outcome() instanceof Failure.Overloaded && !candidates.isEmpty()) {
+        // RegionTurns makes an intent yield in this way, which another proposer would defeat.
+        if (reply.outcome() instanceof Failure.Overloaded
+                && !(request.action() instanceof StrongRequest.PlaceIntent)
+                && !candidates.isEmpty()) {
             abandonCandidate(from, ReplicaState.OVERLOADED);
             return;
         }
