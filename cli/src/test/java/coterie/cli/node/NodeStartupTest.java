@@ -9,11 +9,12 @@ import coterie.config.Settings;
 import coterie.server.HostContext;
 import coterie.server.LocalCluster;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -25,9 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 class NodeStartupTest {
 
     private static final String URL_PATTERN = "http://127\\.0\\.0\\.1:[1-9][0-9]{3,4}";
-
-    /** The two meta pages that LMDB needs to open a file. */
-    private static final int LMDB_META_BYTES = 8192;
 
     @TempDir private Path directory;
 
@@ -74,6 +72,10 @@ class NodeStartupTest {
     }
 
     private LocalCluster cluster() throws Exception {
+        return cluster(NodeUnderTest.freePorts(1).getFirst());
+    }
+
+    private LocalCluster cluster(int port) throws Exception {
         HostContext host =
                 new HostContext(
                         2,
@@ -81,7 +83,6 @@ class NodeStartupTest {
                         error -> {
                             throw new IllegalStateException(error);
                         });
-        int port = NodeUnderTest.freePorts(1).getFirst();
         return new LocalCluster(1, port, directory, Settings.defaults(), host);
     }
 
@@ -108,18 +109,14 @@ class NodeStartupTest {
         LocalCluster first = cluster();
         first.start();
         first.stop();
-        Path dataFile = directory.resolve("n1/shard-1/data.mdb");
-        byte[] intact = Files.readAllBytes(dataFile);
-        for (int intactBytes : new int[] {0, LMDB_META_BYTES}) {
-            Files.write(dataFile, Arrays.copyOf(Arrays.copyOf(intact, intactBytes), intact.length));
-            assertThatThrownBy(() -> cluster().start()).hasMessageContaining("shard-1");
+        // The port is bound last, when all shards are open.
+        int port = NodeUnderTest.freePorts(1).getFirst();
+        try (ServerSocket taken = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            assertThatThrownBy(() -> cluster(port).start())
+                    .hasMessageContaining(":" + taken.getLocalPort());
         }
-        Files.write(dataFile, intact);
-        Path invalidLog = Files.createDirectory(directory.resolve("n1/shard-1/log-9"));
-        assertThatThrownBy(() -> cluster().start()).hasMessageContaining("log-9");
         assertThat(openFiles()).isEmpty();
 
-        Files.delete(invalidLog);
         LocalCluster restarted = cluster();
         restarted.start();
         assertThat(restarted.runningServer(restarted.nodes().getFirst())).isNotNull();
