@@ -255,7 +255,7 @@ class NodeProcessLifecycleTest {
 
     @Test
     @Tag("ci")
-    void corruptShardIsReportedAndNodeExitsWithOne() throws IOException {
+    void singleNodeWithADestroyedShardServesAndNamesTheLoss() throws IOException {
         Path data = directory.resolve("corrupt");
         try (NodeUnderTest node = serveIn(data)) {
             assertThat(node.nextLine()).startsWith("ready ");
@@ -264,11 +264,13 @@ class NodeProcessLifecycleTest {
         }
         Files.write(data.resolve("shard-0/data.mdb"), new byte[8192]);
         try (NodeUnderTest node = serveIn(data)) {
-            assertThat(node.exitStatus()).isEqualTo(1);
+            ApiClient client = new ApiClient(node.nextLine().replace("ready ", ""));
+            Await.until(
+                    "the log names the loss",
+                    () -> node.stderr().contains("has lost unknown keys"));
+            assertThat(client.get("/v1/kv/b").status()).isEqualTo(503);
+            assertThat(data.resolve("corrupt-shard-0-1/data.mdb")).exists();
             assertThat(node.stderr()).doesNotContain("Exception");
-            assertThat(node.stderr().lines().toList().getLast())
-                    .startsWith("coterie: " + data.resolve("shard-0/data.mdb") + " is corrupt: ")
-                    .contains("Restore a backup.");
         }
     }
 

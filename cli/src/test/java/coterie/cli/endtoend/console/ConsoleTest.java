@@ -150,7 +150,7 @@ class ConsoleTest extends ConsoleFixture {
             browser.assertAccessible("trial");
             browser.choose("Quorum type", "strict");
             browser.press("Write");
-            browser.awaitText("503: .*may have taken effect");
+            browser.awaitText("503: .*nothing was written");
             browser.press("Load");
             browser.awaitText(dead + " unreachable");
             browser.press("Safety");
@@ -168,7 +168,7 @@ class ConsoleTest extends ConsoleFixture {
         }
 
         browser.press("Try N, R, W");
-        browser.awaitText(dead + " primary no response cup 2 caught up after the response");
+        browser.awaitText(dead + " primary no response cup 1 caught up after the response");
         browser.press("Safety");
         browser.press("Start anti-entropy repair on this node");
         browser.awaitText(
