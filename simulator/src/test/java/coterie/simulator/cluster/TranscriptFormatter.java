@@ -120,14 +120,12 @@ final class TranscriptFormatter {
                     PeerReply.LossAccepted _,
                     Gossip _ ->
                     message.getClass().getSimpleName();
-
             case ConsensusMessage consensus -> consensus.message().getClass().getSimpleName();
             case RingReport report -> "RingReport of epoch " + report.epoch();
             case LeaseGrant grant -> "LeaseGrant" + (grant.isGranted() ? "" : ", denied");
             case ClockMessage _, HealthMessage _ -> message.getClass().getSimpleName();
-            case PositionReport _ -> "PositionReport";
-            case WitnessRequest _ -> "WitnessRequest";
-            case WitnessReply _ -> "WitnessReply";
+            case PositionReport _, WitnessRequest _, WitnessReply _ ->
+                    message.getClass().getSimpleName();
             case RepairReply repair -> of(repair);
             case PeerReply.Refused rejected -> "Refused " + rejected.reason();
         };
