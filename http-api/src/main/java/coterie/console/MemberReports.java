@@ -123,6 +123,11 @@ public final class MemberReports {
         return Report.of(JSON.valueToTree(report).toString());
     }
 
+    /** Returns a report as another member would read it. */
+    public static <T> MemberResponse<T> roundTrip(Topic<T> topic, T report) {
+        return read(topic, write(report));
+    }
+
     /**
      * A cached report. The longer it took to produce, the longer it is cached, which bounds the
      * load however many consoles are polling.

@@ -2,9 +2,13 @@ package coterie.http.admin;
 
 import coterie.advice.WriteSample;
 import coterie.console.MemberReports;
+import coterie.console.SafetyAssessment;
 import coterie.console.SafetyReport;
 import coterie.console.StorageReport;
 import coterie.console.TrafficReport;
+import coterie.http.document.ClusterDocument;
+import coterie.http.document.NodeDocument;
+import coterie.http.edge.Json;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestMeter;
 import coterie.replication.api.Health;
@@ -23,8 +27,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -51,6 +57,8 @@ public record LocalReports(
      */
     static final int MAX_BUCKETS = 2_000;
 
+    private static final long WARM_UP_DELAY_MILLIS = 10_000;
+
     /** The buckets in which a node has keys. */
     record BucketNames(List<String> ordinary, List<String> strong, boolean complete) {}
 
@@ -62,6 +70,28 @@ public record LocalReports(
         reports.register(StorageReport.TOPIC, this::storage);
         reports.register(SAMPLES, () -> onWorker(() -> samples.get().toArray(WriteSample[]::new)));
         reports.register(BUCKETS, () -> fromDisk(this::buckets));
+        vertx.setTimer(
+                WARM_UP_DELAY_MILLIS + ThreadLocalRandom.current().nextLong(WARM_UP_DELAY_MILLIS),
+                _ -> {
+                    var _ = safety().thenCompose(report -> onWorker(() -> warmUp(report)));
+                });
+    }
+
+    /**
+     * Loads the code of {@code status}. Otherwise its first use would stall the event loops of all
+     * members at the same moment, which no quorum hides.
+     */
+    private byte[] warmUp(SafetyReport report) {
+        Json.createSerializers(NodeDocument.class, ClusterDocument.class);
+        return Json.bytes(
+                SafetyAssessment.of(
+                        cluster.ring(),
+                        new TreeSet<>(Set.of(1)),
+                        new TreeMap<>(
+                                Map.of(
+                                        cluster.self(),
+                                        MemberReports.roundTrip(SafetyReport.TOPIC, report))),
+                        cluster::healthOf));
     }
 
     private <T> CompletableFuture<T> onWorker(Callable<T> work) {

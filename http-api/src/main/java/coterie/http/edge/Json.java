@@ -72,6 +72,13 @@ public final class Json {
         return TIME_FORMAT.format(Instant.ofEpochMilli(millis));
     }
 
+    /** Does the slow part of the first {@link #bytes} of these types in advance. */
+    public static void createSerializers(Class<?>... types) {
+        for (Class<?> type : types) {
+            var _ = MAPPER.writerFor(type);
+        }
+    }
+
     /** Serializes a document of records, maps, lists, strings and numbers. */
     public static byte[] bytes(Object document) {
         try {
