@@ -2,6 +2,8 @@ package coterie.junit;
 
 import coterie.client.Coterie;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,8 +28,9 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * </pre>
  *
  * <p>In a static field, the tests of the class share the cluster and its data, and all faults are
- * undone after each test. In an instance field, each test gets a new cluster. The methods that
- * cause or end a fault return once all running nodes have noticed the change. Thread-safe.
+ * undone after each test. In an instance field, each test gets a new cluster. See also {@link
+ * #forWholeRun()}. The methods that cause or end a fault return once all running nodes have noticed
+ * the change. Thread-safe.
  */
 public final class CoterieCluster
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
@@ -42,6 +45,7 @@ public final class CoterieCluster
     private final Map<List<String>, Coterie> clients = new HashMap<>();
     private List<String> urls = List.of();
     private @Nullable DevProcess process;
+    private boolean wholeRun;
 
     private CoterieCluster(int nodesPerRegion, List<String> options) {
         this.nodesPerRegion = nodesPerRegion;
@@ -50,7 +54,7 @@ public final class CoterieCluster
     }
 
     /**
-     * Describes a cluster, which JUnit starts.
+     * Describes a cluster, which starts before its first test, or when it is first used.
      *
      * @param nodes the number of nodes in each region
      * @param options further options of {@code coterie dev}, such as {@code --regions=2}
@@ -59,9 +63,21 @@ public final class CoterieCluster
         return new CoterieCluster(nodes, List.of(options));
     }
 
+    /**
+     * Keeps this cluster, its data and its clients until the JVM exits, for all classes that
+     * inherit or register it. Use it in a static field. Faults are still undone after each test.
+     *
+     * @return this cluster
+     */
+    public synchronized CoterieCluster forWholeRun() {
+        // JUnit's root store would close it before the shutdown hooks, such as Spring's, have run.
+        wholeRun = true;
+        return this;
+    }
+
     /** The nodes' URLs, starting with that of n1. A node keeps its URL across restarts. */
     public synchronized List<String> urls() {
-        requireRunning();
+        ensureRunning();
         return urls;
     }
 
@@ -82,6 +98,7 @@ public final class CoterieCluster
 
     /** Stops the node abruptly, if it is running. It keeps its data. */
     public synchronized void kill(String node) {
+        requireRegistered();
         requireNode(node);
         killed.add(node);
         change("kill " + node, "killed ", node + " is not running");
@@ -117,7 +134,8 @@ public final class CoterieCluster
     }
 
     private void change(String command, String... successes) {
-        DevProcess dev = requireRunning();
+        requireRegistered();
+        DevProcess dev = ensureRunning();
         dev.run(command, successes);
         dev.run("wait", "settled");
     }
@@ -132,13 +150,47 @@ public final class CoterieCluster
         return nodes.indexOf(node);
     }
 
-    private DevProcess requireRunning() {
-        if (process == null) {
+    /** Without JUnit's callbacks, a fault would last into other tests. */
+    private void requireRegistered() {
+        if (users.isEmpty()) {
             throw new IllegalStateException(
-                    "the cluster is not running: annotate its field with @RegisterExtension,"
-                            + " and use it in a test or a @BeforeEach method");
+                    "no test is using the cluster: annotate its field with @RegisterExtension,"
+                            + " and cause faults in a test or a @BeforeEach method");
+        }
+    }
+
+    /** With PER_CLASS, constructors and dependency injection need the URLs before any callback. */
+    private DevProcess ensureRunning() {
+        if (process == null) {
+            process = urls.isEmpty() ? launch(0) : relaunch();
         }
         return process;
+    }
+
+    /** Keeps the URLs, which a cached application context may still hold. */
+    private DevProcess relaunch() {
+        try {
+            return launch(URI.create(urls.get(0)).getPort());
+        } catch (IllegalStateException e) {
+            System.err.println("The Coterie cluster moves to other ports: " + e.getMessage());
+            return launch(0);
+        }
+    }
+
+    private DevProcess launch(int firstPort) {
+        try {
+            DevProcess dev = new DevProcess(firstPort, options);
+            try {
+                urls = dev.awaitReady(nodesPerRegion);
+                dev.run("wait", "settled");
+                return dev;
+            } catch (RuntimeException e) {
+                dev.close();
+                throw e;
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     @Override
@@ -154,10 +206,6 @@ public final class CoterieCluster
     @Override
     public synchronized void afterEach(ExtensionContext context) throws IOException {
         finish(context);
-        if (process != null) {
-            heal();
-            List.copyOf(killed).forEach(this::start);
-        }
     }
 
     @Override
@@ -172,31 +220,34 @@ public final class CoterieCluster
         release(context.getUniqueId());
     }
 
-    synchronized void acquire(String user) throws IOException {
-        if (process == null) {
-            DevProcess dev = new DevProcess(options);
-            try {
-                urls = dev.awaitReady(nodesPerRegion);
-                dev.run("wait", "settled");
-            } catch (RuntimeException e) {
-                dev.close();
-                throw e;
-            }
-            process = dev;
-        }
+    synchronized void acquire(String user) {
+        ensureRunning();
         users.add(user);
     }
 
     synchronized void release(String user) throws IOException {
-        if (users.remove(user) && users.isEmpty()) {
-            DevProcess dev = requireRunning();
-            process = null;
-            killed.clear();
-            for (Coterie client : clients.values()) {
-                client.close();
-            }
-            clients.clear();
-            dev.close();
+        if (process == null) {
+            return;
         }
+        try {
+            if (!wholeRun && users.stream().allMatch(user::equals)) {
+                stop(process);
+            } else if (!users.isEmpty()) {
+                heal();
+                List.copyOf(killed).forEach(this::start);
+            }
+        } finally {
+            users.remove(user);
+        }
+    }
+
+    private void stop(DevProcess dev) throws IOException {
+        process = null;
+        killed.clear();
+        for (Coterie client : clients.values()) {
+            client.close();
+        }
+        clients.clear();
+        dev.close();
     }
 }

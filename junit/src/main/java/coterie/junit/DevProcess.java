@@ -30,8 +30,9 @@ final class DevProcess implements AutoCloseable {
     private final ExecutorService responseReader =
             Executors.newSingleThreadExecutor(DevProcess::daemon);
 
-    DevProcess(List<String> options) throws IOException {
-        List<String> arguments = new ArrayList<>(List.of("dev", "--http-port=0", "--exit-on-eof"));
+    DevProcess(int firstPort, List<String> options) throws IOException {
+        List<String> arguments =
+                new ArrayList<>(List.of("dev", "--http-port=" + firstPort, "--exit-on-eof"));
         arguments.addAll(options);
         shell = BundledServer.launch(arguments);
         logReader.start();

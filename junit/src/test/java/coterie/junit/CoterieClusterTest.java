@@ -61,7 +61,7 @@ class CoterieClusterTest {
                 .hasMessage("'n4' is not one of the nodes [n1, n2, n3]");
         assertThatThrownBy(() -> cluster.partition("n1", "n7")).hasMessageContaining("no node n7");
         assertThatThrownBy(() -> cluster.partition("n1\nn2")).hasMessageContaining("not the name");
-        assertThatThrownBy(CoterieCluster.of(3)::urls).hasMessageContaining("@RegisterExtension");
+        assertThatThrownBy(CoterieCluster.of(3)::heal).hasMessageContaining("@RegisterExtension");
     }
 
     @Nested
