@@ -29,8 +29,8 @@ command -v python3 >/dev/null || install python3
 # The DynamoDB API is tested with Debian's boto3 and AWS CLI.
 /usr/bin/python3 -c 'import boto3' 2>/dev/null && [[ -x /usr/bin/aws ]] || install python3-boto3 awscli
 # The Python client is built, checked and tested with Debian's packages.
-/usr/bin/python3 -I -c 'import setuptools, black, build, flake8, httpx, mypy, pip, wheel' 2>/dev/null ||
-    install black flake8 mypy python3-{build,httpx,pip,setuptools,wheel}
+/usr/bin/python3 -I -c 'import setuptools, black, build, flake8, httpx, mypy, pip, pytest, wheel' 2>/dev/null ||
+    install black flake8 mypy python3-{build,httpx,pip,pytest,setuptools,wheel}
 # The alert rules are checked by promtool. Its package would also start a server, so it is only unpacked.
 if ! command -v promtool >/dev/null; then
     update

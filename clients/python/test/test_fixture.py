@@ -1,0 +1,49 @@
+"""Tests the pytest fixtures. Needs the installed package, and `coterie` on the PATH."""
+
+import httpx
+import pytest
+
+from coterie import Options, UnavailableError
+from coterie.testing import Cluster
+
+pytest_plugins = ["pytester"]
+
+ALL = Options(r="all", w="all", quorum="strict")
+
+
+@pytest.fixture(scope="module")
+def stock(coterie_session_cluster: Cluster) -> int:
+    coterie_session_cluster.client().bucket("stock", max, options=ALL).overwrite("tea", 10)
+    return 10
+
+
+def test_faults_take_effect(coterie_cluster: Cluster, stock: int) -> None:
+    coterie_cluster.partition("n1")
+    with pytest.raises(UnavailableError):
+        coterie_cluster.client("n1").bucket("stock", max, options=ALL).get("tea")
+    coterie_cluster.kill("n3")
+    with pytest.raises(httpx.ConnectError):
+        httpx.get(coterie_cluster.urls[2], trust_env=False)
+
+
+def test_the_next_test_has_the_data_without_the_faults(coterie_cluster: Cluster, stock: int) -> None:
+    assert coterie_cluster.client("n3").bucket("stock", max, options=ALL).get("tea").value == stock
+
+
+def test_mistakes_are_explained(coterie_cluster: Cluster) -> None:
+    with pytest.raises(ValueError, match="'n4' is not one of the nodes"):
+        coterie_cluster.kill("n4")
+    with pytest.raises(ValueError, match="not the name"):
+        coterie_cluster.partition("n1\nn2")
+    with pytest.raises(RuntimeError, match="no node n7"):
+        coterie_cluster.partition("n7")
+
+
+@pytest.mark.parametrize(
+    "command, message",
+    [("./absent", "set pytest's option coterie_command"), ("false", "status 1"), ("echo", "instead of 'ready'")],
+)
+def test_a_failed_start_is_explained(pytester: pytest.Pytester, command: str, message: str) -> None:
+    pytester.makepyfile("def test(coterie_cluster): pass")
+    result = pytester.runpytest("-p", "coterie.testing", "-o", f"coterie_command={command}")
+    result.stdout.fnmatch_lines([f"E *RuntimeError: *{message}*"])
