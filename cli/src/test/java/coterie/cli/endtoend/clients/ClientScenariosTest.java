@@ -14,6 +14,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +31,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterAll;
@@ -41,7 +44,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs {@code clients/scenarios.txt} with all three clients at once. The Python and TypeScript
+ * Runs {@code clients/scenarios.txt} with all clients at once. The Python and TypeScript
  * clients are installed from their packages, outside the checkout.
  */
 @Tag("ci")
@@ -71,6 +74,7 @@ class ClientScenariosTest {
     private static final Map<String, String> variables = new ConcurrentHashMap<>();
     private static final ExecutorService threads = Executors.newCachedThreadPool();
     private static PartitionableCluster cluster;
+    private static Future<?> begunStep;
 
     private interface Action {
         void run(ScenarioClient client) throws Exception;
@@ -85,23 +89,50 @@ class ClientScenariosTest {
                                         .waitFor()
                                 == 0,
                 "npm or a Python package is not installed");
-        Future<?> installation = threads.submit(() -> assertSucceeds(INSTALL));
+        boolean needsPackages = !"java".equals(System.getProperty("clients"));
+        Future<?> installation =
+                threads.submit(() -> assertSucceeds(needsPackages ? INSTALL : "true"));
         cluster = new PartitionableCluster(directory, 3);
         resources.push(cluster);
         cluster.startAll();
         String urls = String.join(",", cluster.url(0), cluster.url(1), cluster.url(2));
         variables.put("NODES", urls);
         variables.put("NODE1", cluster.url(0));
-        startSecureNode();
-        startUntrustedServer();
+        variables.put("NODE2", cluster.url(1));
+        imitateMachineThatIsOff();
+        if (scenarios().anyMatch(steps -> steps.getPayload().toString().contains("$SECURE"))) {
+            startSecureNode();
+            startUntrustedServer();
+        }
         installation.get();
 
-        JavaDriver java = new JavaDriver(urls);
-        resources.push(java);
-        clients.add(new ScenarioClient("java", java::run, variables));
+        if (isSelected("clients", "java")) {
+            JavaDriver java = new JavaDriver(urls);
+            resources.push(java);
+            clients.add(new ScenarioClient("java", java::run, variables));
+        }
         startDriver("python", "exec \"$PYTHON\" -X utf8 driver.py");
+        startDriver("asyncio", "exec \"$PYTHON\" -X utf8 driver.py async");
         startDriver("typescript", "NODE_EXTRA_CA_CERTS=ca exec node driver.js");
         clients.forEach(resources::push);
+        assertThat(clients).as("the clients that -Dclients selects").isNotEmpty();
+    }
+
+    private static boolean isSelected(String property, String name) {
+        return Pattern.compile(System.getProperty(property, "")).matcher(name).find();
+    }
+
+    /** A listener whose backlog is full ignores further connection requests. */
+    private static void imitateMachineThatIsOff() throws IOException {
+        ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        resources.push(listener);
+        for (int i = 0; i < 4; i++) {
+            SocketChannel connection = SocketChannel.open();
+            resources.push(connection);
+            connection.configureBlocking(false);
+            connection.connect(listener.getLocalSocketAddress());
+        }
+        variables.put("OFF", "http://127.0.0.1:" + listener.getLocalPort());
     }
 
     private static void startSecureNode() throws Exception {
@@ -140,6 +171,9 @@ class ClientScenariosTest {
     }
 
     private static void startDriver(String language, String command) throws IOException {
+        if (!isSelected("clients", language)) {
+            return;
+        }
         ProcessBuilder builder = shell(command);
         builder.environment().put("COTERIE_URL", variables.get("NODES"));
         Process process = builder.start();
@@ -194,7 +228,8 @@ class ClientScenariosTest {
     static Stream<Named<List<String>>> scenarios() throws IOException {
         return Stream.of(Files.readString(ROOT.resolve("clients/scenarios.txt")).split("\n= ", -1))
                 .skip(1)
-                .map(text -> text.strip().lines().toList())
+                .map(text -> text.strip().replace(";\n  ", "; ").lines().toList())
+                .filter(lines -> isSelected("scenarios", lines.getFirst()))
                 .map(lines -> Named.of(lines.getFirst(), lines.subList(1, lines.size())));
     }
 
@@ -218,9 +253,10 @@ class ClientScenariosTest {
     }
 
     @Test
-    void theManualShowsTheTestedCarts() throws IOException {
-        assertThat(Files.readString(ROOT.resolve("docs/other-languages.md")))
-                .contains(Files.readString(directory.resolve("cart.py")))
+    void theGuidesShowTheTestedCarts() throws IOException {
+        assertThat(Files.readString(ROOT.resolve("clients/python/README.md")))
+                .contains(Files.readString(directory.resolve("cart.py")));
+        assertThat(Files.readString(ROOT.resolve("clients/typescript/README.md")))
                 .contains(Files.readString(directory.resolve("cart.ts")));
     }
 
@@ -231,6 +267,15 @@ class ClientScenariosTest {
             case "start" -> cluster.start(Integer.parseInt(words[1]) - 1);
             case "freeze" -> cluster.process(Integer.parseInt(words[1]) - 1).pause();
             case "resume" -> cluster.process(Integer.parseInt(words[1]) - 1).resume();
+            case "cut-off" -> cluster.isolateFirstNodes(1);
+            case "heal" -> cluster.heal();
+            case "begin" ->
+                    begunStep =
+                            threads.submit(() -> {
+                                run(words[1]);
+                                return null;
+                            });
+            case "end" -> begunStep.get();
             case "during" -> {
                 String[] faultAndSteps = words[1].split(": ", 2);
                 CountDownLatch running = new CountDownLatch(clients.size());

@@ -1,14 +1,24 @@
 package coterie.cli.endtoend.clients;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.client.Batch;
 import coterie.client.Bucket;
+import coterie.client.ChangeOptions;
+import coterie.client.ChangePage;
 import coterie.client.Codec;
 import coterie.client.Coterie;
 import coterie.client.CoterieException;
+import coterie.client.Lock;
 import coterie.client.MapBucket;
 import coterie.client.MapValue;
 import coterie.client.Options;
+import coterie.client.PropertyChanges;
+import coterie.client.Range;
+import coterie.client.RangePage;
+import coterie.client.Request;
 import coterie.client.StrongBucket;
+import coterie.client.StrongKey;
 import coterie.client.Versioned;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,12 +27,17 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +47,7 @@ final class JavaDriver implements AutoCloseable {
 
     private static final Codec<List<String>> LIST = Codec.json(new TypeReference<>() {});
     private static final Duration HOUR = Duration.ofHours(1);
+    private static final String UNDECODABLE = "DecodeError undecodable";
 
     private final Coterie cartClient;
     private Coterie client;
@@ -39,6 +55,14 @@ final class JavaDriver implements AutoCloseable {
     private Bucket<String> texts;
     private StrongBucket<List<String>> strong;
     private MapBucket maps;
+    private Bucket<Map<String, Object>> objects;
+    private String bucket;
+    private Lock lock;
+    private CompletableFuture<CoterieException> loss;
+    private Iterator<Versioned<List<String>>> watch;
+    private Iterator<Versioned<List<String>>> feed;
+
+    /** The last entry that any step has read. */
     private Versioned<List<String>> seen;
 
     JavaDriver(String urls) {
@@ -62,7 +86,8 @@ final class JavaDriver implements AutoCloseable {
             System.err.println(step + " " + e.getCause());
             return switch (e.getCause()) {
                 case CoterieException error -> describe(error);
-                case UncheckedIOException _ -> "DecodeError undecodable";
+                case UncheckedIOException _ -> UNDECODABLE;
+                case TimeoutException _ -> "timeout";
                 default -> throw e;
             };
         }
@@ -99,13 +124,19 @@ final class JavaDriver implements AutoCloseable {
                         case "ca" -> builder.trust(Path.of(value));
                         case "timeout" ->
                                 builder.timeout(Duration.ofSeconds(Long.parseLong(value)));
+                        case "attempts" -> builder.attempts(Integer.parseInt(value));
                         case "region" -> builder.region(value);
+                        case "header" -> builder;
                         case "failover" -> builder.failOverToOtherRegions();
                         default -> throw new IllegalArgumentException(setting.getKey());
                     };
         }
         client.close();
         client = builder.build();
+        if (settings.containsKey("header")) {
+            String[] header = settings.get("header").split(":", 2);
+            client = client.with(header[0], header[1]);
+        }
         return "ok";
     }
 
@@ -133,6 +164,8 @@ final class JavaDriver implements AutoCloseable {
                         name, Codec.TEXT, (a, b) -> a.compareTo(b) < 0 ? a + "|" + b : b + "|" + a);
         strong = view.strongBucket(name, LIST);
         maps = view.maps(name);
+        objects = view.bucket(name, Codec.json(new TypeReference<>() {}), (a, _) -> a);
+        bucket = name;
         if (settings.containsKey("ttl")) {
             Duration ttl = Duration.ofSeconds(Long.parseLong(settings.get("ttl")));
             lists = lists.expiring(ttl);
@@ -146,6 +179,9 @@ final class JavaDriver implements AutoCloseable {
         MapBucket carts = cartClient.maps("carts");
         return switch (verb) {
             case "get" -> see(lists.get(key).join());
+            case "get-within" -> see(lists.get(key).orTimeout(300, TimeUnit.MILLISECONDS).join());
+            case "edit" -> objects.update(key, old -> edit(old.orElseThrow())).join();
+            case "counter" -> Long.toString(maps.get(key).join().counter("n"));
             case "text" -> texts.get(key).join().value().orElseThrow();
             case "put-seen" -> lists.put(seen, List.of(key)).join();
             case "delete-seen" -> lists.delete(seen).join();
@@ -187,8 +223,148 @@ final class JavaDriver implements AutoCloseable {
             case "cart-remove" ->
                     carts.update(key, cart -> cart.remove("items", words.getFirst()).once()).join();
             case "cart" -> sorted(carts.get(key).join().set("items"));
+            default -> requestForManyKeys(verb, key, words);
+        };
+    }
+
+    private @Nullable Object requestForManyKeys(String verb, String key, List<String> words) {
+        return switch (verb) {
+            case "batch" -> batch(Stream.concat(Stream.of(key), words.stream()).toList());
+            case "get-listed" ->
+                    commas(lists.blocking().keys("").map(name -> see(lists.get(name).join())));
+            case "range" -> range(lists::range, key, words);
+            case "strong-range" -> range(strong::range, key, words);
+            case "delete-prefix" -> lists.deleteByPrefix(key).join().toString();
+            case "strong-delete-prefix" -> strong.deleteByPrefix(key).join().toString();
+            case "delete-all" -> lists.deleteAll().join().toString();
+            case "strong-delete-all" -> strong.deleteAll().join().toString();
+            case "snapshot" -> entries(strong.snapshot(key, words.getFirst()).join());
+            case "transact" -> {
+                var keys = List.of(strong.key(key), strong.key(words.removeFirst()));
+                yield each(words, item -> appendToAll(keys, item));
+            }
+            case "properties" -> retention(client.properties(key));
+            case "enable-feed" ->
+                    retention(client.updateProperties(key, PropertyChanges.NONE.changeFeed(HOUR)));
+            case "copy-properties" -> "1h";
+            case "delete-properties" -> client.deleteProperties(key).join();
+            case "send" ->
+                    Integer.toString(
+                            client.send(Request.of(key, words.getFirst())).join().status());
+            default -> lastingRequest(verb, key, words);
+        };
+    }
+
+    /** The lock, the watch and the feed stay open for later steps. */
+    private @Nullable Object lastingRequest(String verb, String key, List<String> words) {
+        return switch (verb) {
+            case "lock" -> {
+                loss = new CompletableFuture<>();
+                Duration ttl = Duration.ofSeconds(Long.parseLong(words.getFirst()));
+                lock = client.lock(key).ttl(ttl).onLoss(loss::complete).acquire().join();
+                yield Long.toString(lock.token());
+            }
+            case "held" -> lock.isHeld();
+            case "lost" -> loss.join();
+            case "unlock" -> lock.release().join();
+            case "fenced-overwrite" ->
+                    lock.fenced().strongBucket(bucket, LIST).put(key, words).join();
+            case "watch" -> openWatch(lists.get(key).join(), lists::watch);
+            case "strong-watch" -> openWatch(strong.get(key).join(), strong::watch);
+            case "watched" -> find(watch, read -> List.of(see(read).split(" ", -1)).contains(key));
+            case "changes" -> openFeed(lists::changes);
+            case "strong-changes" -> openFeed(strong::changes);
+            case "changed" -> see(find(feed, read -> read.key().equals(key)));
             default -> throw new IllegalArgumentException(verb);
         };
+    }
+
+    /** Each request is "VERB:KEY" or "VERB:KEY:WORD". */
+    private String batch(List<String> requests) {
+        Batch batch = client.batch();
+        for (String request : requests) {
+            String[] parts = request.split(":", -1);
+            batch =
+                    switch (parts[0]) {
+                        case "get" -> batch.get(lists, parts[1]);
+                        case "add" -> batch.add(lists, parts[1], List.of(parts[2]));
+                        case "overwrite" -> batch.overwrite(lists, parts[1], List.of(parts[2]));
+                        case "delete" -> batch.delete(lists, parts[1]);
+                        case "count" -> batch.update(maps, parts[1], map -> map.increment("n", 1));
+                        default -> throw new IllegalArgumentException(request);
+                    };
+        }
+        Iterator<Batch.Result> results = batch.send().join().iterator();
+        return commas(requests.stream().map(request -> outcome(request, results.next())));
+    }
+
+    private String outcome(String request, Batch.Result result) {
+        try {
+            return result.failure()
+                    .map(JavaDriver::describe)
+                    .orElseGet(() -> request.startsWith("get:") ? see(result.get(lists)) : "ok");
+        } catch (UncheckedIOException e) {
+            return UNDECODABLE;
+        }
+    }
+
+    private String range(
+            Function<Range, CompletableFuture<RangePage<List<String>>>> read,
+            String prefix,
+            List<String> words) {
+        List<Versioned<List<String>>> all = new ArrayList<>();
+        Range forward = Range.prefix(prefix).limit(2);
+        Range next = words.contains("reverse") ? forward.reverse() : forward;
+        while (next != null) {
+            RangePage<List<String>> page = read.apply(next).join();
+            all.addAll(page.entries());
+            next = page.next();
+        }
+        return entries(all);
+    }
+
+    private CompletableFuture<Void> appendToAll(List<StrongKey<List<String>>> keys, String item) {
+        return client.transact(
+                keys, tx -> keys.forEach(key -> tx.put(key, append(tx.get(key), item))));
+    }
+
+    private String openWatch(
+            Versioned<List<String>> first,
+            Function<Versioned<List<String>>, CompletableFuture<Versioned<List<String>>>> next) {
+        watch = Stream.iterate(first, read -> next.apply(read).join()).skip(1).iterator();
+        return "ok";
+    }
+
+    private String openFeed(
+            BiFunction<String, ChangeOptions, CompletableFuture<ChangePage<List<String>>>> next) {
+        ChangeOptions waiting = ChangeOptions.DEFAULT.waiting(Duration.ofSeconds(30));
+        ChangePage<List<String>> start = new ChangePage<>(List.of(), ChangePage.START, false);
+        feed =
+                Stream.iterate(start, page -> next.apply(page.cursor(), waiting).join())
+                        .flatMap(page -> page.events().stream())
+                        .iterator();
+        return "ok";
+    }
+
+    private static <T> T find(Iterator<T> events, Predicate<T> isWanted) {
+        return Stream.generate(events::next).filter(isWanted).findFirst().orElseThrow();
+    }
+
+    private static String retention(CompletableFuture<JsonNode> properties) {
+        return properties.join().path("changes").asText("none");
+    }
+
+    private static Map<String, Object> edit(Map<String, Object> object) {
+        object.put("edited", true);
+        return object;
+    }
+
+    private String entries(List<Versioned<List<String>>> reads) {
+        return commas(reads.stream().map(read -> read.key() + "=" + see(read)));
+    }
+
+    private static String commas(Stream<String> parts) {
+        return parts.collect(Collectors.joining(", "));
     }
 
     private String see(Versioned<List<String>> read) {

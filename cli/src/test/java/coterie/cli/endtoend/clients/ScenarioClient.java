@@ -1,10 +1,12 @@
 package coterie.cli.endtoend.clients;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.client.Coterie;
 import coterie.client.Request;
-import java.nio.charset.StandardCharsets;
+import java.net.URLDecoder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -55,6 +57,8 @@ final class ScenarioClient implements AutoCloseable {
         String result =
                 switch (words.getFirst()) {
                     case "store" -> store(sides[0].split(" ", 4));
+                    case "post" -> post(words.get(1), words.get(2));
+                    case "stored" -> stored(words.get(1), words.get(2));
                     case "mock" -> mock(words.subList(1, words.size()));
                     case "sent" -> mocks.getLast().sent();
                     case "used" -> mocks.getLast().used();
@@ -66,7 +70,7 @@ final class ScenarioClient implements AutoCloseable {
                 };
         assertThat(result)
                 .as("%s: %s", language, line)
-                .isEqualTo(sides.length > 1 ? sides[1] : "ok");
+                .isIn(List.of((sides.length > 1 ? sides[1] : "ok").split(" or ", -1)));
     }
 
     /** Repeats the steps, and continues for some rounds after the fault. */
@@ -114,14 +118,32 @@ final class ScenarioClient implements AutoCloseable {
     }
 
     private String store(String[] words) {
-        try (Coterie client =
-                Coterie.builder(variables.get("NODE1")).timeout(Duration.ofSeconds(60)).build()) {
-            Request put = Request.of("PUT", "/v1/kv/" + variables.get("BUCKET") + "/" + words[1]);
-            client.send(put.withBody(words[2], words[3].getBytes(StandardCharsets.UTF_8)))
-                    .join()
-                    .successful();
-        }
+        byte[] body =
+                URLDecoder.decode(new String(words[3].getBytes(UTF_8), ISO_8859_1), ISO_8859_1)
+                        .getBytes(ISO_8859_1);
+        send(Request.of("PUT", path(words[1])).withBody(words[2], body));
         return "ok";
+    }
+
+    private String post(String path, String json) {
+        send(Request.of("POST", path).withBody("application/json", json.getBytes(UTF_8)));
+        return "ok";
+    }
+
+    private String stored(String key, String text) {
+        String value = send(Request.of("GET", path(key)));
+        return value.contains(text) ? "ok" : value;
+    }
+
+    private String path(String key) {
+        return "/v1/kv/" + variables.get("BUCKET") + "/" + key;
+    }
+
+    private String send(Request request) {
+        try (Coterie client =
+                Coterie.builder(variables.get("NODE2")).timeout(Duration.ofSeconds(60)).build()) {
+            return new String(client.send(request).join().successful().body(), UTF_8);
+        }
     }
 
     private String mock(List<String> responses) throws Exception {

@@ -83,7 +83,7 @@ final class ScriptedNodes implements AutoCloseable {
         if (path.equals("/health/ready")) {
             exchange.getResponseHeaders().set("Coterie-Region", node.equals("C") ? "west" : "east");
             respond(exchange, 200, "{}");
-        } else if (path.startsWith("/v1/buckets/")) {
+        } else if (path.startsWith("/v1/buckets/") && exchange.getRequestMethod().equals("GET")) {
             String conflict = path.endsWith("/last-write-wins") ? "last-write-wins" : "siblings";
             respond(exchange, 200, "{\"conflict\":\"" + conflict + "\"}");
         } else if (retryAtNanos.containsKey(node)
