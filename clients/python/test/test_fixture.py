@@ -3,31 +3,33 @@
 import httpx
 import pytest
 
-from coterie import Options, UnavailableError
+from coterie import Bucket, Coterie, Options, UnavailableError
 from coterie.testing import Cluster
 
 pytest_plugins = ["pytester"]
 
-ALL = Options(r="all", w="all", quorum="strict")
+
+def all_replicas(client: Coterie) -> Bucket[int]:
+    return client.bucket("stock", max, options=Options(r="all", w="all", quorum="strict"))
 
 
 @pytest.fixture(scope="module")
 def stock(coterie_session_cluster: Cluster) -> int:
-    coterie_session_cluster.client().bucket("stock", max, options=ALL).overwrite("tea", 10)
+    all_replicas(coterie_session_cluster.client()).overwrite("tea", 10)
     return 10
 
 
 def test_faults_take_effect(coterie_cluster: Cluster, stock: int) -> None:
     coterie_cluster.partition("n1")
     with pytest.raises(UnavailableError):
-        coterie_cluster.client("n1").bucket("stock", max, options=ALL).get("tea")
+        all_replicas(coterie_cluster.client("n1")).get("tea")
     coterie_cluster.kill("n3")
     with pytest.raises(httpx.ConnectError):
         httpx.get(coterie_cluster.urls[2], trust_env=False)
 
 
 def test_the_next_test_has_the_data_without_the_faults(coterie_cluster: Cluster, stock: int) -> None:
-    assert coterie_cluster.client("n3").bucket("stock", max, options=ALL).get("tea").value == stock
+    assert all_replicas(coterie_cluster.client("n3")).get("tea").value == stock
 
 
 def test_mistakes_are_explained(coterie_cluster: Cluster) -> None:

@@ -24,6 +24,8 @@ class LifetimeTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("processes")
     void eachClassGetsAnEmptyClusterAtTheSameUrlsUnlessTheyAreTaken() throws Exception {
         CoterieCluster cluster = CoterieCluster.of(1);
         URI url = URI.create(cluster.url("n1"));
