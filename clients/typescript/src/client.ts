@@ -1,8 +1,16 @@
-import { Bucket, MapBucket, StrongBucket } from "./buckets.js";
-import { rejectUnknown } from "./errors.js";
-import type { Fetch } from "./http.js";
+import { invalid, record, rejectUnknown, requireFunction, requireIntegers } from "./arguments.js";
+import { Batch } from "./batch.js";
+import { Bucket, StrongBucket } from "./buckets.js";
+import { asUnknown } from "./errors.js";
+import { segment } from "./escaping.js";
+import { type Fetch, fetchConnector, type HeaderFields, httpConnector, type TlsOptions } from "./http.js";
+import { Lock, type LockOptions } from "./locks.js";
+import { MapBucket } from "./maps.js";
 import { Node, NodeSelector } from "./nodes.js";
-import { type HeaderFields, Transport } from "./transport.js";
+import { type CallOptions, headerFields, jsonRequest, Scope } from "./scope.js";
+import { type SendOptions, send } from "./send.js";
+import { type AnyKey, type Snapshot, snapshot, type Transaction, transact } from "./transactions.js";
+import { Transport } from "./transport.js";
 import { type Codec, json } from "./values.js";
 
 export interface ClientOptions {
@@ -16,7 +24,10 @@ export interface ClientOptions {
   /** The region in which the client stays. The default is that of the first ready node. */
   region?: string | undefined;
   failOverToOtherRegions?: boolean;
-  /** Replaces the platform's `fetch`, for example to present a client certificate. */
+  /** Further headers for every request. */
+  headers?: Record<string, string>;
+  tls?: TlsOptions;
+  /** Replaces `node:http`. A write that times out while it connects then has an unknown outcome. */
   fetch?: Fetch;
 }
 
@@ -33,19 +44,40 @@ export interface Options {
   resend?: boolean;
 }
 
-const MAX_SETTING = 1_000_000_000;
+/** The defaults for all requests to a bucket. */
+export interface BucketProperties {
+  n: number;
+  r: Replicas;
+  w: Replicas;
+  quorum: "sloppy" | "strict" | "local";
+  conflict: "siblings" | "last-write-wins";
+  ttl?: string;
+  /** The retention of the change feed, such as "7d". */
+  changes?: string;
+  overwrite?: boolean;
+  /** Some member has not confirmed the change yet. */
+  partial?: boolean;
+}
+
+/** `null` restores a default. */
+export type PropertyChanges = { [P in keyof BucketProperties]?: BucketProperties[P] | null };
+
+/** A test that replaces the global `fetch` expects to see the client's requests. */
+const originalFetch = globalThis.fetch;
+
+const propertiesPath = (bucket: string) => `/v1/buckets/${segment("the bucket name", bucket)}`;
 
 function headersOf({ n, r, w, quorum, session, ...unknown }: Options): HeaderFields {
   rejectUnknown(unknown);
-  const values = Object.entries({ N: n, R: r, W: w, Quorum: quorum, Consistency: session ? "session" : undefined });
+  const values = Object.entries({ n, r, w, quorum, consistency: session ? "session" : undefined });
   return Object.fromEntries(
-    values.filter(([, value]) => value !== undefined).map(([name, value]) => [`Coterie-${name}`, `${value}`]),
+    values.filter(([, value]) => value !== undefined).map(([name, value]) => [`coterie-${name}`, `${value}`]),
   );
 }
 
 /** A client for the nodes at `urls`. Create one, and share it. It need not be closed. */
 export class Coterie {
-  private readonly transport: Transport;
+  private scope: Scope;
 
   constructor(urls: string | readonly string[], options: ClientOptions = {}) {
     const {
@@ -55,48 +87,115 @@ export class Coterie {
       maxConnections = 64,
       region,
       failOverToOtherRegions = false,
-      fetch = globalThis.fetch,
+      headers,
+      tls,
+      fetch = tls || globalThis.fetch === originalFetch ? undefined : globalThis.fetch,
       ...unknown
-    } = options;
-    rejectUnknown(unknown);
-    for (const [name, value] of Object.entries({ timeoutMs, attempts, maxConnections })) {
-      if (!Number.isInteger(value) || value < 1 || value > MAX_SETTING) {
-        throw new RangeError(`${name} is ${value}, but must be an integer from 1 to ${MAX_SETTING}`);
-      }
-    }
-    if (token && !/^[!-~]+$/.test(token.trim())) {
+    } = record(options, "the argument after the URL or the array of URLs");
+    const { ca, cert, key, ...unknownTls } = record(tls ?? {}, "tls");
+    rejectUnknown({ ...unknown, ...unknownTls });
+    requireIntegers({ timeoutMs, attempts, maxConnections });
+    if (fetch) requireFunction("fetch", fetch);
+    if (fetch && tls) throw new TypeError("the options fetch and tls cannot be combined");
+    if (token && (typeof token !== "string" || !/^[!-~]+$/.test(token.trim()))) {
       throw new TypeError("the access token must consist of visible ASCII characters");
     }
     const nodes = [urls].flat().map((url) => {
-      if (!/^https?:\/\/[^\s,?#@]+$/.test(url) || !URL.canParse(url)) {
-        throw new TypeError(`the URL is '${url}', but must look like http://HOST:PORT or https://HOST:PORT`);
+      if (typeof url !== "string" || !/^https?:\/\/[^\s,?#@]+$/.test(url) || !URL.canParse(url)) {
+        throw invalid("the URL", url, "a string like http://HOST:PORT or https://HOST:PORT, or an array of them");
       }
-      return new Node(url.replace(/\/$/, ""), fetch);
+      const base = url.replace(/\/$/, "");
+      return new Node(base, fetch ? fetchConnector(base, fetch) : httpConnector(base, tls ?? {}));
     });
     if (nodes.length === 0) throw new TypeError("at least one URL is required");
     const selector = new NodeSelector(nodes, region, failOverToOtherRegions, maxConnections);
-    const headers: HeaderFields = token ? { Authorization: `Bearer ${token.trim()}` } : {};
-    this.transport = new Transport(fetch, selector, headers, timeoutMs, attempts, maxConnections);
+    const shared = { ...headerFields(headers), ...(token && { authorization: `Bearer ${token.trim()}` }) };
+    this.scope = new Scope(new Transport(selector, shared, timeoutMs, attempts, maxConnections));
+  }
+
+  /** A view with further headers, which shares this client's connections. */
+  withHeaders(headers: Record<string, string>): Coterie {
+    const view: Coterie = Object.create(this);
+    view.scope = this.scope.with(headerFields(headers));
+    return view;
   }
 
   /** Ordinary keys. `merge` combines two siblings, with the same result in any order and when repeated. */
-  bucket<T>(
-    name: string,
-    merge: (first: T, second: T) => T,
-    { codec = json<T>(), resend = true, ...options }: Options & { codec?: Codec<T> } = {},
-  ): Bucket<T> {
+  bucket<T>(name: string, merge: (first: T, second: T) => T, options: Options & { codec?: Codec<T> } = {}): Bucket<T> {
     if (typeof merge !== "function") throw new TypeError(`the bucket '${name}' needs a merge function`);
-    return new Bucket(this.transport, name, headersOf(options), resend, codec, merge);
+    const { codec = json<T>(), resend = true, ...others } = record(options);
+    return new Bucket(this.scope.with(headersOf(others)), name, resend, codec, merge);
   }
 
   /** Maps, which need no merge function. */
-  maps(name: string, { resend = true, ...options }: Options = {}): MapBucket {
-    return new MapBucket(this.transport, name, headersOf(options), resend);
+  maps(name: string, options: Options = {}): MapBucket {
+    const { resend = true, ...others } = record(options);
+    return new MapBucket(this.scope.with(headersOf(others)), name, resend);
   }
 
   /** Strong keys, with compare-and-set. */
-  strongBucket<T>(name: string, { codec = json<T>(), ...unknown }: { codec?: Codec<T> } = {}): StrongBucket<T> {
+  strongBucket<T>(name: string, options: { codec?: Codec<T> } = {}): StrongBucket<T> {
+    const { codec = json<T>(), ...unknown } = record(options);
     rejectUnknown(unknown);
-    return new StrongBucket(this.transport, name, {}, true, codec);
+    return new StrongBucket(this.scope, name, true, codec);
+  }
+
+  /** Starts a batch of any size. Each request has the options of its bucket. */
+  batch(...misplaced: never[]): Batch {
+    if (misplaced.length > 0) throw new TypeError("batch takes no arguments; its buckets and send take the options");
+    return new Batch(this.scope);
+  }
+
+  /** Reads up to 128 strong keys at one instant. */
+  async snapshot<K extends readonly AnyKey[] | []>(keys: K, options?: CallOptions): Promise<Snapshot<K>> {
+    return snapshot(this.scope.begin(options), keys);
+  }
+
+  /** Changes up to 128 strong keys atomically. `body` runs again after a conflict. If it throws, nothing changes. */
+  async transact<R>(
+    keys: readonly AnyKey[],
+    body: (tx: Transaction) => R | Promise<R>,
+    options?: CallOptions,
+  ): Promise<R> {
+    return transact(this.scope.begin(options), keys, body);
+  }
+
+  /** Acquires a lock, or fails with the code `locked`. Release it, or declare it with `await using`. */
+  lock(name: string, options: LockOptions = {}): Promise<Lock> {
+    return Lock.acquire(this, this.scope, name, options);
+  }
+
+  /** Holds a lock while `body` runs, and throws afterwards if it was lost meanwhile. */
+  async withLock<R>(name: string, body: (lock: Lock) => R | Promise<R>, options?: LockOptions): Promise<R> {
+    requireFunction("the lock's body", body);
+    const lock = await this.lock(name, options);
+    try {
+      const result = await body(lock);
+      if (!lock.isHeld && lock.signal.aborted) throw asUnknown(lock.signal.reason);
+      return result;
+    } finally {
+      // The lock expires by itself, and a failure here would hide the outcome of `body`.
+      if (lock.isHeld) await lock.release().catch(() => {});
+    }
+  }
+
+  async properties(bucket: string, options?: CallOptions): Promise<BucketProperties> {
+    return this.scope.begin(options).json({ method: "GET", target: propertiesPath(bucket) });
+  }
+
+  /** Changes the named properties, and returns all of them. */
+  async updateProperties(bucket: string, changes: PropertyChanges, options?: CallOptions): Promise<BucketProperties> {
+    const request = jsonRequest("PATCH", propertiesPath(bucket), record(changes, "the changes argument"));
+    return this.scope.begin(options).json(request);
+  }
+
+  /** Restores the default properties, and keeps the keys. */
+  async deleteProperties(bucket: string, options?: CallOptions): Promise<void> {
+    await this.scope.begin(options).send({ method: "DELETE", target: propertiesPath(bucket) });
+  }
+
+  /** Sends any request of the HTTP API, with failover. `target` is an escaped path and query. An error status throws. */
+  send(method: string, target: string, options: SendOptions = {}): Promise<Response> {
+    return send(this.scope, method, target, options);
   }
 }

@@ -1,5 +1,8 @@
 /** A failed request. If `mayHaveApplied` is true, the write may have taken effect, or may do so later. */
 export class CoterieError extends Error {
+  /** The fields of the node's problem document, such as a lock's `owner`. */
+  readonly problem: Readonly<Record<string, unknown>> = {};
+
   constructor(
     readonly code: string,
     readonly detail: string,
@@ -34,30 +37,39 @@ export const isTransient = (status: number) => [429, 502, 503, 504].includes(sta
 export const isRetriable = (status: number) => isTransient(status) || status === 507;
 export const hasCode = (error: unknown, code: string) => error instanceof CoterieError && error.code === code;
 
+export function problemFields(body: Uint8Array): Record<string, unknown> {
+  try {
+    return { ...JSON.parse(new TextDecoder().decode(body)) };
+  } catch {
+    return {};
+  }
+}
+
 export function problem(
   status: number,
-  body: Uint8Array,
+  fields: Record<string, unknown>,
   isRead: boolean,
   earlierMayHaveApplied: boolean,
 ): CoterieError {
-  let fields: { type?: string; detail?: string; outcome?: string };
-  try {
-    fields = { ...JSON.parse(new TextDecoder().decode(body)) };
-  } catch {
-    fields = {};
-  }
-  const code = /^urn:coterie:problem:(.+)/.exec(fields.type ?? "")?.[1] ?? `http-${status}`;
+  const code = /^urn:coterie:problem:(.+)/.exec(String(fields.type))?.[1] ?? `http-${status}`;
   const isUnknown = fields.outcome
     ? fields.outcome !== "not-applied"
     : status >= 500 && code !== "not-ready" && code !== "insufficient-storage";
   // A node checks the request id before the precondition, so a 412 proves that no attempt took effect.
   const mayHaveApplied = !isRead && (isUnknown || (earlierMayHaveApplied && status !== 412));
   const kind = isTransient(status) ? UnavailableError : (BY_STATUS[status] ?? CoterieError);
-  return new kind(code, fields.detail ?? "the response is not a Coterie problem document", status, mayHaveApplied);
+  const detail = String(fields.detail ?? "the response is not a Coterie problem document");
+  return Object.assign(new kind(code, detail, status, mayHaveApplied), { problem: fields });
 }
 
-/** Rejects a misspelt option, which would otherwise weaken a guarantee unnoticed. */
-export function rejectUnknown(options: object): void {
-  const [name] = Object.keys(options);
-  if (name !== undefined) throw new TypeError(`the option '${name}' is unknown`);
+/** The same failure for a call whose outcome differs from that of its last request. */
+export function withOutcome(error: CoterieError, mayHaveApplied: boolean): CoterieError {
+  const kind = error.constructor as typeof CoterieError;
+  const copy = new kind(error.code, error.detail, error.status, mayHaveApplied, error.cause);
+  return Object.assign(copy, { problem: error.problem });
 }
+
+export const asUnknown = (error: CoterieError) => withOutcome(error, true);
+
+export const partialWrite = () =>
+  new CoterieError("partial", "the write was stored, but earlier values may remain", 204, true);

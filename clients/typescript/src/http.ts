@@ -1,41 +1,136 @@
+import { Agent, request } from "node:http";
+import { Agent as TlsAgent } from "node:https";
+import { urlToHttpOptions } from "node:url";
+import { invalid } from "./arguments.js";
+
+/** Inside the client, header names are in lower case. */
+export type HeaderFields = Record<string, string>;
+
 /** A response with its whole body. */
 export interface Reply {
   status: number;
-  headers: Headers;
+  headers: HeaderFields;
   body: Uint8Array;
 }
 
-export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
-
-export const sleep = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
-
-/** One exchange, whose timeout includes the body. It returns a failure instead of throwing it. */
-export async function exchange(
-  fetch: Fetch,
-  url: string,
-  init: RequestInit,
-  timeoutMs: number,
-  abort = new AbortController(),
-): Promise<Reply | Error> {
-  const timer = setTimeout(() => abort.abort(new Error("no response in time")), timeoutMs);
-  try {
-    // Nodes never redirect, so a redirect comes from a proxy, and must not count as a success.
-    const response = await fetch(url, { ...init, redirect: "manual", signal: abort.signal });
-    return { status: response.status, headers: response.headers, body: new Uint8Array(await response.arrayBuffer()) };
-  } catch (error) {
-    if (!(error instanceof Error)) return new Error(String(error));
-    return error.cause instanceof Error ? error.cause : error;
-  } finally {
-    clearTimeout(timer);
-  }
+export interface Message {
+  method: string;
+  target: string;
+  headers?: HeaderFields;
+  body?: Uint8Array;
 }
 
-/** Whether a failure proves that the node did not get the request. */
-export function wasNotSent(error: Error & { code?: string; syscall?: string }): boolean {
-  if (error instanceof AggregateError) return error.errors.every(wasNotSent);
+/** A request in flight. */
+export interface Exchange {
+  /** False if the node cannot have received any of it. */
+  wasSent(): boolean;
+  abort(): void;
+}
+
+/** Starts an exchange with one node. Only the first call of `done` counts. */
+export type Connector = (message: Message, done: (result: Reply | Error) => void) => Exchange;
+export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
+
+/** The contents of PEM files: the cluster's CA, and a client certificate with its key. */
+export interface TlsOptions {
+  ca?: string | Uint8Array;
+  cert?: string | Uint8Array;
+  key?: string | Uint8Array;
+}
+
+/** As in `fetch`. A write on a connection that has died meanwhile would have an unknown outcome. */
+const IDLE_TIMEOUT_MS = 4000;
+/** A context can exceed the default of Node.js. */
+const MAX_HEADER_BYTES = 65_536;
+
+/** Unlike `fetch`, this knows whether a request was sent, and keeps its connection after a HEAD. */
+export function httpConnector(url: string, tls: TlsOptions): Connector {
+  const { protocol, hostname, port, path } = urlToHttpOptions(new URL(url));
+  const prefix = path?.replace(/\/$/, "");
+  const isSecure = protocol === "https:";
+  const agent = new (isSecure ? TlsAgent : Agent)({ ...(tls as object), keepAlive: true, timeout: IDLE_TIMEOUT_MS });
+  return ({ method, target, headers, body }, done) => {
+    const path = prefix + target;
+    const outgoing = request({
+      protocol,
+      hostname,
+      port,
+      agent,
+      method,
+      path,
+      headers,
+      maxHeaderSize: MAX_HEADER_BYTES,
+    });
+    let isConnected = outgoing.reusedSocket;
+    if (!isConnected) {
+      outgoing.on("socket", (socket) => {
+        isConnected = !socket.connecting && !socket.destroyed;
+        socket.prependOnceListener(isSecure ? "secureConnect" : "connect", () => {
+          isConnected = true;
+        });
+      });
+    }
+    outgoing.on("error", done).on("response", (response) => {
+      const chunks: Uint8Array[] = [];
+      response.on("error", done).on("data", (chunk) => chunks.push(chunk));
+      response.on("end", () => {
+        done({ status: response.statusCode ?? 0, headers: response.headers as HeaderFields, body: join(chunks) });
+      });
+    });
+    if (body) outgoing.setHeader("content-length", body.length);
+    outgoing.end(body);
+    return { wasSent: () => isConnected, abort: () => outgoing.destroy() };
+  };
+}
+
+/** Codecs may use the result's `buffer`, which `Buffer.concat` would share with other data. */
+function join(chunks: Uint8Array[]): Uint8Array {
+  const body = new Uint8Array(chunks.reduce((length, chunk) => length + chunk.length, 0));
+  let offset = 0;
+  for (const chunk of chunks) {
+    body.set(chunk, offset);
+    offset += chunk.length;
+  }
+  return body;
+}
+
+export function fetchConnector(url: string, fetch: Fetch): Connector {
+  return ({ method, target, headers, body }, done) => {
+    // fetch resolves "." and ".." even if they are escaped, so the request would go to another route.
+    const dots = /\/((?:%2E){1,2})(?:[/?]|$)/.exec(target)?.[1];
+    if (dots) throw invalid("the key", decodeURIComponent(dots), "neither '.' nor '..' with the option fetch");
+    const controller = new AbortController();
+    // Nodes never redirect, so a redirect comes from a proxy, and must not count as a success.
+    const init = {
+      method,
+      headers: new Headers(headers),
+      body,
+      redirect: "manual",
+      signal: controller.signal,
+    } as const;
+    let wasSent = true;
+    const run = async () => {
+      const response = await fetch(url + target, init);
+      const body = new Uint8Array(await response.arrayBuffer());
+      return { status: response.status, headers: Object.fromEntries(response.headers), body };
+    };
+    run().then(done, (error) => {
+      const cause = error?.cause ?? error;
+      wasSent = !failedToConnect(cause);
+      done(cause instanceof Error ? cause : new Error(cause?.message ?? String(cause), { cause }));
+    });
+    return { wasSent: () => wasSent, abort: () => controller.abort() };
+  };
+}
+
+/** Under Jest, the errors of Node.js are no instances of `Error`. */
+export const isReply = (result: Reply | Error): result is Reply => !("message" in result);
+
+function failedToConnect(error?: { code?: string; syscall?: string; errors?: object[] }): boolean {
+  if (Array.isArray(error?.errors)) return error.errors.every(failedToConnect);
   return (
-    error.syscall === "connect" ||
-    error.syscall === "getaddrinfo" ||
-    /CONNECT_TIMEOUT|CERT|UNABLE_TO_VERIFY/.test(error.code ?? "")
+    error?.syscall === "connect" ||
+    error?.syscall === "getaddrinfo" ||
+    /CONNECT_TIMEOUT|CERT|UNABLE_TO_VERIFY/.test(error?.code ?? "")
   );
 }

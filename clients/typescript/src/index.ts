@@ -1,16 +1,14 @@
-export type {
-  Bucket,
-  Expiry,
-  KeyPage,
-  MapBucket,
-  MapChanges,
-  MapUpdateOptions,
-  MapValue,
-  StrongBucket,
-  Tracked,
-  Versioned,
-} from "./buckets.js";
-export { type ClientOptions, Coterie, type Options, type Replicas } from "./client.js";
+export type { Batch } from "./batch.js";
+export type { BatchResult } from "./batch-sender.js";
+export type { Bucket, StrongBucket, StrongKey } from "./buckets.js";
+export {
+  type BucketProperties,
+  type ClientOptions,
+  Coterie,
+  type Options,
+  type PropertyChanges,
+  type Replicas,
+} from "./client.js";
 export {
   AccessError,
   ConflictError,
@@ -19,4 +17,13 @@ export {
   PreconditionFailedError,
   UnavailableError,
 } from "./errors.js";
+export type { Expiry, WriteOptions } from "./expiry.js";
+export type { TlsOptions } from "./http.js";
+export type { ChangeOptions, ChangePage, Tracked, Versioned } from "./keys.js";
+export type { KeyPage, RangeOptions } from "./listings.js";
+export type { Lock, LockOptions } from "./locks.js";
+export type { MapBucket, MapChanges, MapUpdateOptions, MapValue } from "./maps.js";
+export type { CallOptions } from "./scope.js";
+export type { SendOptions } from "./send.js";
+export type { Snapshot, Transaction } from "./transactions.js";
 export { bytes, type Codec, json, text } from "./values.js";

@@ -1,8 +1,9 @@
+import { performance } from "node:perf_hooks";
 import { isTransient } from "./errors.js";
-import { exchange, type Fetch, type Reply } from "./http.js";
+import { type Connector, isReply, type Reply } from "./http.js";
 
 const PROBE_TIMEOUT_MS = 3000;
-const PROBE_INTERVAL_MS = 1000;
+export const PROBE_INTERVAL_MS = 1000;
 const UPGRADE_PROBE_INTERVAL_MS = 60_000;
 const SUSPECT_AFTER_MS = 100;
 const FROZEN_AFTER_MS = 1000;
@@ -17,7 +18,7 @@ const PER_ATTEMPT = 8;
 const REMOTE = 2 ** 41;
 const DOWN = 2 ** 42;
 
-const reportsSickness = (reply: Reply) => (reply.headers.get("Coterie-Health") ?? "healthy") !== "healthy";
+const reportsSickness = (reply: Reply) => (reply.headers["coterie-health"] ?? "healthy") !== "healthy";
 
 /** A node's address and health. */
 export class Node {
@@ -26,21 +27,27 @@ export class Node {
   hasFailed = false;
   inFlight = 0;
   isSick = false;
+  /** Why the last probe got no response. */
+  probeFailure: Error | undefined;
   private silentSince = Infinity;
   private probedAt = -Infinity;
-  private probing: Promise<Error | undefined> | undefined;
+  private probing: Promise<void> | undefined;
 
   constructor(
     readonly url: string,
-    private readonly fetch: Fetch,
+    readonly connect: Connector,
   ) {}
 
+  private get silentMs(): number {
+    return this.silentSince === Infinity ? 0 : performance.now() - this.silentSince;
+  }
+
   get isSuspect(): boolean {
-    return !this.isIdentified || this.isSick || performance.now() - this.silentSince > SUSPECT_AFTER_MS;
+    return !this.isIdentified || this.isSick || this.silentMs > SUSPECT_AFTER_MS;
   }
 
   get isFrozen(): boolean {
-    return performance.now() - this.silentSince > FROZEN_AFTER_MS;
+    return this.silentMs > FROZEN_AFTER_MS;
   }
 
   get isDown(): boolean {
@@ -57,26 +64,34 @@ export class Node {
     if (performance.now() - this.probedAt >= intervalMs) void this.probe();
   }
 
-  /** Resolves to the reason if the node does not respond. */
-  probe(): Promise<Error | undefined> {
+  probe(): Promise<void> {
     this.probing ??= this.runProbe();
     return this.probing;
   }
 
-  private async runProbe(): Promise<Error | undefined> {
+  private async runProbe(): Promise<void> {
     this.probedAt = performance.now();
     this.silentSince = Math.min(this.silentSince, this.probedAt);
-    const reply = await exchange(this.fetch, `${this.url}/health/ready`, {}, PROBE_TIMEOUT_MS);
+    const reply = await new Promise<Reply | Error>((resolve) => {
+      const timer = setTimeout(() => {
+        resolve(new Error("no response in time"));
+        exchange.abort();
+      }, PROBE_TIMEOUT_MS);
+      const exchange = this.connect({ method: "GET", target: "/health/ready" }, (result) => {
+        clearTimeout(timer);
+        resolve(result);
+      });
+    });
     this.probing = undefined;
-    this.hasFailed = reply instanceof Error || isTransient(reply.status);
-    if (reply instanceof Error) return reply;
+    this.probeFailure = isReply(reply) ? undefined : reply;
+    this.hasFailed = !isReply(reply) || isTransient(reply.status);
+    if (!isReply(reply)) return;
     this.onResponse(reply);
     if (!this.hasFailed) {
-      this.region = reply.headers.get("Coterie-Region") ?? undefined;
+      this.region = reply.headers["coterie-region"];
       this.isSick = reportsSickness(reply);
       this.isIdentified = true;
     }
-    return undefined;
   }
 }
 

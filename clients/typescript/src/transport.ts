@@ -1,6 +1,8 @@
-import { CoterieError, isRetriable, problem, UnavailableError } from "./errors.js";
-import { exchange, type Fetch, type Reply, sleep, wasNotSent } from "./http.js";
-import { HedgeBudget, type Node, type NodeSelector } from "./nodes.js";
+import { performance } from "node:perf_hooks";
+import type { Deadline } from "./deadline.js";
+import { CoterieError, isRetriable, problem, problemFields, UnavailableError } from "./errors.js";
+import { type Exchange, type HeaderFields, isReply, type Message, type Reply } from "./http.js";
+import { HedgeBudget, type Node, type NodeSelector, PROBE_INTERVAL_MS } from "./nodes.js";
 
 /** Half of the time for which the cluster deduplicates request ids. */
 const MAX_RETRY_WINDOW_MS = 300_000;
@@ -9,27 +11,35 @@ const CHECK_INTERVAL_MS = 250;
 const MIN_UPLOAD_BYTES_PER_MS = 64;
 const MAX_QUEUED = 100_000;
 
-export type HeaderFields = Record<string, string>;
+/** A node's `Retry-After`, for failures inside a batch or a prefix delete. */
+export const RETRY_PAUSE_MS = 1000;
 
-export interface Request {
-  method: string;
-  target: string;
-  headers: HeaderFields;
-  body?: Uint8Array;
+export const backoffMs = (failures: number) => ((1 + Math.random()) / 2) * (25 << Math.min(failures, 6));
+
+export interface Request extends Message {
   /** Whether a write may be repeated after an unknown outcome, or how to find that out. */
   resend?: boolean | (() => Promise<boolean>);
   onResend?: () => void;
+  /** A POST that only reads. */
+  isRead?: boolean;
+  /** A request for one key, whose absence is no error. */
+  mayBeMissing?: boolean;
+  /** Replaces the client's timeout of each attempt. */
+  timeoutMs?: number;
+  /** How long the node may hold the request. With any value, even 0, the request skips the queue. */
+  waitMs?: number;
 }
 
 /** What the requests of a client share, and the limit on those in flight. */
 export class Transport {
   readonly hedges = new HedgeBudget();
   readonly #headers: HeaderFields;
-  private readonly queue: (() => void)[] = [];
+  private readonly queue = new Set<Call>();
+  /** A new iterator would have to skip the deleted entries each time. */
+  private readonly head = this.queue.values();
   private turns = 0;
 
   constructor(
-    readonly fetch: Fetch,
     readonly nodes: NodeSelector,
     headers: HeaderFields,
     readonly timeoutMs: number,
@@ -39,31 +49,37 @@ export class Transport {
     this.#headers = headers;
   }
 
-  /** Returns a successful response, or a read's 404 for a missing key. */
-  async send(request: Request): Promise<Reply> {
+  /** Returns a successful response, a 304, or the 404 of a key that may be missing. */
+  async send(request: Request, defaults: HeaderFields, deadline: Deadline): Promise<Reply> {
+    const headers = { ...this.#headers, ...defaults, ...request.headers };
+    const call = new Call(this, request, headers, deadline, this.turns++);
+    if (request.waitMs !== undefined) return call.run();
     if (this.freeConnections > 0) this.freeConnections--;
-    else if (this.queue.length < MAX_QUEUED) await new Promise<void>((resolve) => this.queue.push(resolve));
+    else if (this.queue.size < MAX_QUEUED) this.queue.add(call);
     else throw new UnavailableError("overloaded", `${MAX_QUEUED} requests already wait for a connection`);
     try {
-      return await this.sendUnqueued(request);
+      while (this.queue.has(call)) await call.waitInQueue();
+      return await call.run();
     } finally {
-      const next = this.queue.shift();
-      if (next) next();
-      else this.freeConnections++;
+      if (!this.queue.delete(call)) this.releaseConnection();
     }
   }
 
-  /** For a request that another one waits for, which could otherwise deadlock. */
-  sendUnqueued(request: Request): Promise<Reply> {
-    return new Call(this, request, new Headers({ ...this.#headers, ...request.headers }), this.turns++).run();
+  private releaseConnection(): void {
+    const next = this.queue.size > 0 && this.head.next().value;
+    if (next) {
+      this.queue.delete(next);
+      next.wake();
+    } else this.freeConnections++;
   }
 }
 
 interface Attempt {
   node: Node;
   startedAt: number;
-  abort: AbortController;
-  result?: Reply | Error;
+  endsAt: number;
+  exchange: Exchange;
+  result: Reply | Error | undefined;
 }
 
 /** One request across all its attempts. A slow attempt may get a second one beside it, called a hedge. */
@@ -71,26 +87,39 @@ class Call {
   private readonly nodes: NodeSelector;
   private readonly isRead: boolean;
   private readonly isKeyRead: boolean;
-  private readonly retryUntil = performance.now() + MAX_RETRY_WINDOW_MS;
+  private readonly timeoutMs: number;
+  private readonly startedAt = performance.now();
+  /** The wait in the queue shortens the last attempts, so that a burst does not time out while it is served. */
+  private endsAt: number;
   private readonly tried: Node[] = [];
-  private readonly running = new Set<Attempt>();
-  private readonly notBefore = new Map<Node, number>();
-  private readonly failures = new Map<Node, string>();
-  private mayHaveApplied = false;
+  private running: Attempt[] = [];
+  private readonly notBefore: Record<string, number> = {};
+  private readonly failures: Record<string, string> = {};
+  private hasUnknownOutcome = false;
   private mayResend: boolean;
   private resendLookup: Promise<void> | undefined;
-  private wake = () => {};
+  wake = () => {};
 
   constructor(
     private readonly transport: Transport,
     private readonly request: Request,
-    private readonly headers: Headers,
+    private readonly headers: HeaderFields,
+    private readonly deadline: Deadline,
     private readonly turn: number,
   ) {
+    const { method, body, timeoutMs = transport.timeoutMs, waitMs = 0 } = request;
     this.nodes = transport.nodes;
-    this.isRead = request.method === "GET" || request.method === "HEAD";
-    this.isKeyRead = this.isRead && request.target.split("/").length === 5;
+    this.isRead = request.isRead || method === "GET" || method === "HEAD";
+    this.isKeyRead = this.isRead && request.mayBeMissing === true && waitMs === 0;
     this.mayResend = this.isRead || request.resend === true;
+    this.timeoutMs = timeoutMs + waitMs + (body?.length ?? 0) / MIN_UPLOAD_BYTES_PER_MS;
+    this.endsAt = this.startedAt + transport.attempts * this.timeoutMs;
+  }
+
+  async waitInQueue(): Promise<void> {
+    await this.sleep(this.endsAt - performance.now());
+    this.deadline.check();
+    if (performance.now() >= this.endsAt) throw new UnavailableError("unreachable", "no connection was free in time");
   }
 
   async run(): Promise<Reply> {
@@ -100,100 +129,137 @@ class Call {
         if (!(result instanceof CoterieError)) return result;
         if (!this.hasAttemptsLeft()) throw result;
         if (this.mayHaveApplied) {
-          await this.lookUpResend();
-          if (!this.mayResend) throw result;
+          await this.waitFor(this.lookUpResend(), this.endsAt);
+          if (!this.mayResend || !this.hasAttemptsLeft()) throw result;
         }
-        await sleep(this.pauseMs());
+        await this.pause(backoffMs(this.tried.length));
       }
     } finally {
-      for (const attempt of this.running) attempt.abort.abort();
+      for (const attempt of this.running) this.abort(attempt);
     }
   }
 
   /** Returns an error that may be retried, and throws a final one. */
   private async attempt(): Promise<Reply | CoterieError> {
-    const probed = new Map<Node, Error | undefined>();
+    this.deadline.check(this.mayHaveApplied);
+    let endsAt = this.attemptEnd();
+    const probed: Node[] = [];
     let node = this.nodes.choose(this.turn, this.tried);
-    while (node && this.nodes.usesProbes && !node.isIdentified && !probed.has(node)) {
-      probed.set(node, await node.probe());
+    while (node && this.nodes.usesProbes && !node.isIdentified && !probed.includes(node)) {
+      probed.push(node);
+      if (!(await this.waitFor(node.probe(), endsAt))) return this.skip(node, new Error("no response in time"));
       node = this.nodes.choose(this.turn, this.tried);
     }
     if (!node) throw new UnavailableError("unreachable", this.nodes.describeRegions(), 0, this.mayHaveApplied);
-    const probeFailure = probed.get(node);
-    if (probeFailure) {
-      this.tried.push(node);
-      return this.onFailure(node, probeFailure, false);
+    if (node.probeFailure && probed.includes(node)) return this.skip(node, node.probeFailure);
+    if (this.retryInMs(node) > 0) {
+      await this.pause(this.retryInMs(node));
+      endsAt = this.attemptEnd();
     }
-    if (this.waitMs(node) > 0) await sleep(this.waitMs(node));
-    this.start(node);
-    for (let delayMs = this.transport.hedges.delayMs; ; delayMs = CHECK_INTERVAL_MS) {
-      const timer = setTimeout(() => this.wake(), delayMs);
-      await new Promise<void>((resolve) => {
-        this.wake = resolve;
-      });
-      clearTimeout(timer);
-      for (const attempt of [...this.running]) {
-        if (attempt.result) {
-          this.running.delete(attempt);
-          const result = this.finish(attempt, attempt.result);
-          if (!(result instanceof CoterieError) || this.running.size === 0) return result;
-        } else if (this.nodes.usesProbes) this.check(attempt.node);
-      }
+    const { startedAt } = this.start(node, endsAt);
+    const intervalMs = this.request.waitMs ? PROBE_INTERVAL_MS : CHECK_INTERVAL_MS;
+    let delayMs = Math.min(this.request.waitMs ? intervalMs : this.transport.hedges.delayMs, endsAt - startedAt);
+    for (;;) {
+      await this.sleep(delayMs);
+      const result = this.collect();
+      if (result) return result;
+      this.deadline.check(this.mayHaveApplied);
+      if (this.nodes.usesProbes) for (const attempt of this.running) this.check(attempt, intervalMs);
+      delayMs = Math.min(
+        intervalMs,
+        ...this.running.map((each) => (each.result ? 0 : each.endsAt - performance.now())),
+      );
     }
   }
 
-  private start(node: Node): void {
+  private start(node: Node, endsAt: number): Attempt {
     const { method, target, body } = this.request;
-    const timeoutMs = this.transport.timeoutMs + (body?.length ?? 0) / MIN_UPLOAD_BYTES_PER_MS;
-    const attempt: Attempt = { node, startedAt: performance.now(), abort: new AbortController() };
-    const init = { method, headers: this.headers, body };
-    if (this.mayHaveApplied || this.running.size > 0) this.request.onResend?.();
-    this.tried.push(node);
-    this.running.add(attempt);
-    node.inFlight++;
-    void exchange(this.transport.fetch, node.url + target, init, timeoutMs, attempt.abort).then((result) => {
-      node.inFlight--;
-      attempt.result = result;
-      this.wake();
+    if (this.hasUnknownOutcome || this.running.length > 0) this.request.onResend?.();
+    const exchange = node.connect({ method, target, headers: this.headers, body }, (result) => {
+      this.settle(attempt, result);
     });
+    const attempt: Attempt = { node, startedAt: performance.now(), endsAt, exchange, result: undefined };
+    this.tried.push(node);
+    this.running = [...this.running, attempt];
+    if (!this.request.waitMs) node.inFlight++;
+    return attempt;
+  }
+
+  private settle(attempt: Attempt, result: Reply | Error): void {
+    if (attempt.result) return;
+    attempt.result = result;
+    if (!this.request.waitMs) attempt.node.inFlight--;
+    this.wake();
+  }
+
+  private abort(attempt: Attempt): void {
+    if (attempt.result) return;
+    this.settle(attempt, new Error(`no ${attempt.exchange.wasSent() ? "response" : "connection"} in time`));
+    attempt.exchange.abort();
+  }
+
+  /** Returns the first success, or the failure of the last running attempt. */
+  private collect(): Reply | CoterieError | undefined {
+    for (const attempt of this.running) {
+      if (!attempt.result && performance.now() >= attempt.endsAt) this.abort(attempt);
+      if (!attempt.result) continue;
+      this.running = this.running.filter((other) => other !== attempt);
+      const result = this.finish(attempt, attempt.result);
+      if (!(result instanceof CoterieError) || this.running.length === 0) return result;
+    }
+    return undefined;
   }
 
   /** Listings are costly, and a repeated write can leave a sibling, so they wait until the node is frozen. */
-  private check(node: Node): void {
-    node.probeAtMostEvery(CHECK_INTERVAL_MS);
-    const { isFrozen } = node;
-    if (this.running.size > 1 || !this.hasAttemptsLeft() || !(this.isKeyRead || isFrozen)) return;
+  private check(attempt: Attempt, intervalMs: number): void {
+    const { node } = attempt;
+    node.probeAtMostEvery(intervalMs);
+    // A node that is cut off would hold a long poll without learning of changes.
+    const isStuck = node.isFrozen || (node.isSick && this.isRead && !!this.request.waitMs);
+    if (this.running.length > 1 || !this.hasAttemptsLeft() || !(this.isKeyRead || isStuck)) return;
     const other = this.nodes.choose(this.turn, this.tried);
-    if (!other?.isIdentified || other === node || other.isDown || this.waitMs(other) > 0) return;
-    void this.lookUpResend();
+    if (!other?.isIdentified || other === node || other.isDown || this.retryInMs(other) > 0) return;
     // A sick node must not overtake a healthy one, because its response may be stale.
-    if (!isFrozen && other.isSick && !node.isSick) return;
-    if (isFrozen ? this.mayResend : this.transport.hedges.tryHedge()) this.start(other);
+    if (!node.isFrozen && other.isSick && (isStuck || !node.isSick)) return;
+    if (isStuck && !attempt.exchange.wasSent()) this.abort(attempt);
+    else if (isStuck ? this.mayResend : this.transport.hedges.tryHedge()) this.start(other, this.attemptEnd());
+    else void this.lookUpResend();
   }
 
-  private finish({ node, startedAt }: Attempt, reply: Reply | Error): Reply | CoterieError {
-    if (reply instanceof Error) return this.onFailure(node, reply, !wasNotSent(reply));
+  private finish({ node, startedAt, exchange }: Attempt, reply: Reply | Error): Reply | CoterieError {
+    if (!isReply(reply)) return this.onFailure(node, reply, exchange.wasSent());
     node.onResponse(reply);
     if (this.isKeyRead) this.transport.hedges.onRead(performance.now() - startedAt);
     const { status, headers, body } = reply;
-    if (status >= 200 && status <= 300) return reply;
-    const error = problem(status, body, this.isRead, this.mayHaveApplied || this.running.size > 0);
-    // A proxy's 404 does not mean that the key is missing. A response to HEAD has no problem document.
-    const isMissing = status === 404 && (error.code === "not-found" || headers.has("Coterie-Coordinator"));
-    if (this.isKeyRead && isMissing) return reply;
+    if ((status >= 200 && status <= 300) || (status === 304 && this.headers["if-none-match"])) return reply;
+    const fields = problemFields(body);
+    // The 404 of a proxy or a wrong path is not about the key. A response to HEAD has no problem document.
+    const namesKey = fields.type === "urn:coterie:problem:not-found" && "key" in fields;
+    if (status === 404 && this.request.mayBeMissing && (namesKey || headers["coterie-coordinator"])) return reply;
+    const error = problem(status, fields, this.isRead, this.mayHaveApplied);
     if (status >= 500 && this.nodes.usesProbes) node.probeAtMostEvery(CHECK_INTERVAL_MS);
-    const retryAfterMs = 1000 * Number(headers.get("Retry-After"));
-    if (!isRetriable(status) || retryAfterMs > MAX_RETRY_AFTER_MS) throw error;
-    if (retryAfterMs > 0) this.notBefore.set(node, performance.now() + retryAfterMs + this.pauseMs());
-    this.mayHaveApplied = error.mayHaveApplied;
+    const retryAfterMs = 1000 * Number(headers["retry-after"]);
+    // A prefix delete has to count what a failed page has deleted.
+    if (!isRetriable(status) || retryAfterMs > MAX_RETRY_AFTER_MS || fields.deleted) throw error;
+    if (retryAfterMs > 0) this.notBefore[node.url] = performance.now() + retryAfterMs + backoffMs(this.tried.length);
+    this.hasUnknownOutcome = error.mayHaveApplied;
     return error;
   }
 
-  private onFailure(node: Node, cause: Error, wasSent: boolean): CoterieError {
+  private skip(node: Node, cause: Error): CoterieError {
+    this.tried.push(node);
+    return this.onFailure(node, cause, false);
+  }
+
+  private onFailure(node: Node, cause: Error & { code?: string }, wasSent: boolean): CoterieError {
     node.hasFailed = true;
-    this.mayHaveApplied ||= wasSent && !this.isRead;
-    this.failures.set(node, `${node.url}: ${cause.message || "cannot connect"}`);
-    return new UnavailableError("unreachable", [...this.failures.values()].join("; "), 0, this.mayHaveApplied, cause);
+    this.hasUnknownOutcome ||= wasSent && !this.isRead;
+    this.failures[node.url] = `${node.url}: ${cause.message || cause.code || "cannot connect"}`;
+    return new UnavailableError("unreachable", Object.values(this.failures).join("; "), 0, this.mayHaveApplied, cause);
+  }
+
+  private get mayHaveApplied(): boolean {
+    return this.hasUnknownOutcome || (!this.isRead && this.running.some(({ exchange }) => exchange.wasSent()));
   }
 
   private async lookUpResend(): Promise<void> {
@@ -209,15 +275,41 @@ class Call {
     await this.resendLookup;
   }
 
+  private sleep(ms: number): Promise<void> {
+    return this.deadline.sleep(ms, (wake) => {
+      this.wake = wake;
+    });
+  }
+
+  /** Returns whether the task ended in time. */
+  private async waitFor(task: Promise<void>, endsAt: number): Promise<boolean> {
+    let isDone = false;
+    const done = task.then(() => {
+      isDone = true;
+    });
+    while (!isDone && performance.now() < endsAt) {
+      await this.deadline.sleep(endsAt - performance.now(), (wake) => done.then(wake));
+      this.deadline.check(this.mayHaveApplied);
+    }
+    return isDone;
+  }
+
+  private async pause(ms: number): Promise<void> {
+    this.endsAt += ms;
+    await this.waitFor(new Promise(() => {}), performance.now() + ms);
+  }
+
+  private attemptEnd(): number {
+    return Math.min(performance.now() + this.timeoutMs, this.endsAt);
+  }
+
   private hasAttemptsLeft(): boolean {
-    return this.tried.length < this.transport.attempts && performance.now() < this.retryUntil;
+    const retryUntil = Math.min(this.endsAt, this.startedAt + MAX_RETRY_WINDOW_MS);
+    return this.tried.length < this.transport.attempts && performance.now() < retryUntil;
   }
 
-  private waitMs(node: Node): number {
-    return (this.notBefore.get(node) ?? 0) - performance.now();
-  }
-
-  private pauseMs(): number {
-    return ((1 + Math.random()) / 2) * (25 << Math.min(this.tried.length, 6));
+  private retryInMs(node: Node): number {
+    const time = this.notBefore[node.url];
+    return time ? time - performance.now() : 0;
   }
 }

@@ -1,4 +1,6 @@
-import type { Reply } from "./http.js";
+import { invalid } from "./arguments.js";
+import { DecodeError } from "./errors.js";
+import { findRounded, inexactIn, inexactNumbers, noteInexact } from "./numbers.js";
 
 /** Converts values to bytes and back. Whatever `decode` throws becomes a `DecodeError`. */
 export interface Codec<T> {
@@ -9,38 +11,66 @@ export interface Codec<T> {
 
 export const bytes: Codec<Uint8Array> = {
   contentType: "application/octet-stream",
-  // A copy, so that every attempt sends the same value.
-  encode: (value) => Uint8Array.prototype.slice.call(value),
+  encode(value) {
+    if (!ArrayBuffer.isView(value)) throw invalid("the value", value, "a Uint8Array");
+    // A copy, so that every attempt sends the same value.
+    return new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice();
+  },
   decode: (body) => body,
 };
 
+const encoder = new TextEncoder();
+const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
 export const text: Codec<string> = {
   contentType: "text/plain; charset=utf-8",
-  encode: (value) => new TextEncoder().encode(value),
-  decode: (body) => new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(body),
+  encode(value) {
+    if (typeof value !== "string" || /\p{Surrogate}/u.test(value))
+      throw invalid("the value", value, "valid Unicode text");
+    return encoder.encode(value);
+  },
+  decode: (body) => decoder.decode(body),
 };
-
-const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*":?|[[\]{},]|\d[\d.eE+-]*/g;
-const MAP_TYPE = "application/vnd.coterie.map+json";
 
 /** JSON values. `validate` may check each parsed value, and throw. */
 export function json<T>(validate = (value: unknown) => value as T): Codec<T> {
   return {
     contentType: "application/json",
-    encode: (value) => text.encode(JSON.stringify(value, rejectLossy)),
+    encode(value) {
+      const inexact = new Set<string[]>();
+      const source = JSON.stringify(value, (_name, member) => {
+        const numbers = inexactIn(member);
+        if (numbers) inexact.add(numbers);
+        return rejectLossy(member);
+      });
+      if (source === undefined) throw invalid("the value", value, "JSON");
+      return rejectRounded(encoder.encode(source), [...inexact].flat());
+    },
     decode(body) {
       const source = text.decode(body);
-      const value: unknown = JSON.parse(source);
-      // An update would store the rounded number.
-      for (const [token] of /\d{16}/.test(source) ? source.matchAll(JSON_TOKEN) : []) {
-        if (/^\d+$/.test(token) && String(Number(token)) !== token) throw new RangeError(`${token} exceeds 2^53`);
-      }
-      return validate(value);
+      const inexact = inexactNumbers(source);
+      if (inexact.length === 0) return validate(JSON.parse(source));
+      const integer = inexact.find((number) => /^-?\d+$/.test(number));
+      if (integer) throw new RangeError(`${integer} exceeds 2^53`);
+      noteInexact(body, inexact);
+      return validate(
+        JSON.parse(source, (_name, member) => {
+          noteInexact(member, inexact);
+          return member;
+        }),
+      );
     },
   };
 }
 
-function rejectLossy(_name: string, value: unknown): unknown {
+/** A read may round a long decimal, but a write must not store the result. */
+export function rejectRounded(body: Uint8Array, inexact: string[] = []): Uint8Array {
+  const number = inexact.length > 0 && findRounded(Buffer.from(body).toString(), inexact);
+  if (!number) return body;
+  throw new DecodeError("undecodable", `the write would round ${number} to ${Number(number)}; use an exact codec`);
+}
+
+function rejectLossy(value: unknown): unknown {
   if (
     value instanceof Set ||
     value instanceof Map ||
@@ -50,54 +80,4 @@ function rejectLossy(_name: string, value: unknown): unknown {
     throw new TypeError(`JSON cannot represent ${value}`);
   }
   return value;
-}
-
-export interface Sibling {
-  body: Uint8Array;
-  isMap: boolean;
-  expiresAt?: string | null;
-}
-
-/** The values of a read. Only concurrent deletes are left out. */
-export function* siblings({ status, headers, body }: Reply): Generator<Sibling> {
-  if (status === 404) return;
-  if (status !== 300) {
-    yield { body, isMap: headers.get("Content-Type") === MAP_TYPE, expiresAt: headers.get("Coterie-Expires") };
-    return;
-  }
-  const document = text.decode(body);
-  const embedded = embeddedJson(document);
-  for (const entry of JSON.parse(document).siblings) {
-    if (entry.deleted) continue;
-    let value: Uint8Array;
-    if ("json" in entry) value = text.encode(embedded.next().value);
-    else if ("text" in entry) value = encodeText(entry.text, entry.contentType);
-    else value = latin1(atob(entry.base64));
-    yield { body: value, isMap: entry.contentType === MAP_TYPE && !entry.plain, expiresAt: entry.expiresAt };
-  }
-}
-
-const latin1 = (value: string) => Uint8Array.from(value, (character) => character.charCodeAt(0));
-
-function encodeText(value: string, contentType: string): Uint8Array {
-  const charset = /;\s*charset\s*=\s*"?([^;"\s]+)/i.exec(contentType)?.[1] ?? "utf-8";
-  if (/^utf-?8$/i.test(charset)) return text.encode(value);
-  if (/^(us-ascii|iso-8859-1)$/i.test(charset)) return latin1(value);
-  throw new RangeError(`the charset ${charset} is not supported`);
-}
-
-/** The text of each sibling's `json` field. Parsing and encoding it again could change its numbers. */
-function* embeddedJson(document: string): Generator<string, never> {
-  let depth = 0;
-  let start = 0;
-  for (const { 0: token, index } of document.matchAll(JSON_TOKEN)) {
-    if (depth === 3 && token === '"json":') start = index + token.length;
-    else if (depth === 3 && start && ",}".includes(token)) {
-      yield document.slice(start, index);
-      start = 0;
-    }
-    if ("[{".includes(token)) depth++;
-    else if ("]}".includes(token)) depth--;
-  }
-  throw new SyntaxError("the object document is malformed");
 }

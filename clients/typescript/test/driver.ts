@@ -1,24 +1,77 @@
 // Runs each line of standard input as a step of clients/scenarios.txt, and prints its result.
+import { once } from "node:events";
 import { createInterface } from "node:readline";
-import { Coterie, CoterieError, type Expiry, type Options, text, type Versioned } from "coterie-client";
+import {
+  type ChangePage,
+  Coterie,
+  CoterieError,
+  type Expiry,
+  type Lock,
+  type Options,
+  text,
+  type Versioned,
+} from "coterie-client";
 import * as cart from "./cart.js";
 
 let client: Coterie;
 let name: string;
 let options: Options;
 let expiry: Expiry;
-let seen: Versioned<string[]>;
+let seen: Entry;
+let lock: Lock;
+let watch: AsyncIterator<Entry>;
+let feed: AsyncIterator<Entry>;
+
+type Entry = Versioned<string[]>;
+
+function see(entry: Entry): string {
+  seen = entry;
+  return entry.value?.sort().join(" ") ?? "missing";
+}
+
+const show = (entries: Entry[]) => entries.map((entry) => `${entry.key}=${see(entry)}`).join(", ");
+
+function describe(error: unknown): string {
+  if (!(error instanceof CoterieError)) throw error;
+  console.error(error.message);
+  return error.code === "timeout" ? "timeout" : `${error.name} ${error.code}${error.mayHaveApplied ? " unknown" : ""}`;
+}
+
+async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
+  const all = [];
+  for await (const item of items) all.push(item);
+  return all;
+}
+
+async function* events(pages: AsyncIterable<ChangePage<string[]>>): AsyncGenerator<Entry> {
+  for await (const page of pages) yield* page.events;
+}
+
+async function find(entries: AsyncIterator<Entry>, isWanted: (entry: Entry) => boolean): Promise<Entry> {
+  for (;;) {
+    const { value } = await entries.next();
+    if (isWanted(value)) return value;
+  }
+}
+
+function buckets(verb: string) {
+  const lists = client.bucket<string[]>(name, (a, b) => [...new Set([...a, ...b])], options);
+  const strong = client.strongBucket<string[]>(name);
+  return { lists, strong, bucket: verb.startsWith("strong-") ? strong : lists, maps: client.maps(name, options) };
+}
 
 async function run(verb = "", key = "", ...words: string[]): Promise<unknown> {
   const { ttl, ...settings } = Object.fromEntries(words.map((word) => word.split(/=(.*)/)));
   if (verb === "connect") {
-    const { token, region, failover, timeout = 60 } = settings;
+    const { token, region, failover, header, attempts = 5, timeout = 60 } = settings;
     // With one connection, concurrent requests are queued, and a lookup that joined the queue would deadlock.
     client = new Coterie(key.split(","), {
       token,
       region,
       failOverToOtherRegions: !!failover,
       timeoutMs: timeout * 1000,
+      attempts: Number(attempts),
+      headers: header && Object.fromEntries([header.split(":")]),
       maxConnections: 1,
     });
     return;
@@ -31,13 +84,20 @@ async function run(verb = "", key = "", ...words: string[]): Promise<unknown> {
     ];
     return;
   }
-  const lists = client.bucket<string[]>(name, (a, b) => [...new Set([...a, ...b])], options);
-  const bucket = verb.startsWith("strong-") ? client.strongBucket<string[]>(name) : lists;
-  const maps = client.maps(name, options);
+  return request(verb, key, words);
+}
+
+async function request(verb: string, key: string, words: string[]): Promise<unknown> {
+  const { lists, bucket, maps } = buckets(verb);
   switch (verb.replace("strong-", "")) {
     case "get":
-      seen = await bucket.get(key);
-      return seen.value?.sort().join(" ") ?? "missing";
+      return see(await bucket.get(key));
+    case "get-within":
+      return see(await bucket.get(key, { timeoutMs: 300 }));
+    case "edit":
+      return client.bucket<object>(name, (first) => first).update(key, (old) => ({ ...old, edited: true }));
+    case "counter":
+      return `${(await maps.get(key)).value?.counters.n}`;
     case "text":
       return (await client.bucket<string>(name, (a, b) => [a, b].sort().join("|"), { codec: text }).get(key)).value;
     case "put-seen":
@@ -52,11 +112,6 @@ async function run(verb = "", key = "", ...words: string[]): Promise<unknown> {
       return Promise.all(words.map((item) => bucket.update(key, (old = []) => [...old, item])));
     case "delete":
       return bucket.delete(key);
-    case "keys": {
-      const keys = [];
-      for await (const found of bucket.keys(key, { pageSize: 2 })) keys.push(found);
-      return keys.join(" ");
-    }
     case "touch":
       return `${await bucket.touch(key, { expiresAt: new Date(Date.now() + 3_600_000) })}`;
     case "expires":
@@ -84,17 +139,103 @@ async function run(verb = "", key = "", ...words: string[]): Promise<unknown> {
     case "cart":
       return (await cart.items(key)).join(" ");
     default:
+      return requestForManyKeys(verb, key, words);
+  }
+}
+
+async function requestForManyKeys(verb: string, key: string, words: string[]): Promise<unknown> {
+  const { strong, bucket } = buckets(verb);
+  const [second = "", ...items] = words;
+  switch (verb.replace("strong-", "")) {
+    case "keys":
+      return (await collect(bucket.keys(key, { pageSize: 2 }))).join(" ");
+    case "get-listed": {
+      const keys = await collect(bucket.keys("", { pageSize: 2 }));
+      return (await Promise.all(keys.map((each) => bucket.get(each)))).map(see).join(", ");
+    }
+    case "batch":
+      return runBatch([key, ...words].map((word) => word.split(":")));
+    case "range":
+      return show(await collect(bucket.range(key, { pageSize: 2, reverse: second === "reverse" })));
+    case "delete-prefix":
+      return `${await bucket.deleteByPrefix(key)}`;
+    case "delete-all":
+      return `${await bucket.deleteAll()}`;
+    case "snapshot":
+      return show(await client.snapshot([strong.key(key), strong.key(second)]));
+    case "transact": {
+      const keys = [strong.key(key), strong.key(second)];
+      const append = (item: string) =>
+        client.transact(keys, (tx) => {
+          for (const each of keys) tx.put(each, [...(tx.get(each) ?? []), item]);
+        });
+      return Promise.all(items.map(append));
+    }
+    case "properties":
+      return (await client.properties(key)).changes ?? "none";
+    case "enable-feed":
+      return (await client.updateProperties(key, { changes: "1h" })).changes;
+    case "copy-properties":
+      return (await client.updateProperties(second, await client.properties(key))).changes;
+    case "delete-properties":
+      return client.deleteProperties(key);
+    case "send":
+      return `${(await client.send(key, second)).status}`;
+    default:
+      return lastingRequest(verb, key, words);
+  }
+}
+
+async function runBatch(requests: string[][]): Promise<string> {
+  const { lists, maps } = buckets("batch");
+  const batch = client.batch();
+  for (const [verb, key = "", ...value] of requests) {
+    if (verb === "add" || verb === "overwrite") batch[verb](lists, key, value);
+    else if (verb === "get" || verb === "delete") batch[verb](lists, key);
+    else batch.update(maps, key, { increment: { n: 1 } });
+  }
+  const outcomes = (await batch.send()).map((result, index) => {
+    try {
+      const entry = result.get(lists);
+      return requests[index]?.[0] === "get" ? see(entry) : "ok";
+    } catch (error) {
+      return describe(error);
+    }
+  });
+  return outcomes.join(", ");
+}
+
+/** The lock, the watch and the feed stay open for later steps. */
+async function lastingRequest(verb: string, key: string, words: string[]): Promise<unknown> {
+  const { bucket } = buckets(verb);
+  switch (verb.replace("strong-", "")) {
+    case "lock":
+      lock = await client.lock(key, { ttlMs: 1000 * Number(words[0]) });
+      return `${lock.token}`;
+    case "held":
+      return `${lock.isHeld}`;
+    case "lost":
+      return lock.signal.aborted || once(lock.signal, "abort");
+    case "unlock":
+      return lock.release();
+    case "fenced-overwrite":
+      return lock.fenced().strongBucket(name).overwrite(key, words);
+    case "watch":
+      watch = bucket.watch(await bucket.get(key));
+      return;
+    case "watched":
+      return find(watch, (entry) => see(entry).split(" ").includes(key));
+    case "changes":
+      feed = events(bucket.changes());
+      return;
+    case "changed":
+      return see(await find(feed, (entry) => entry.key === key));
+    default:
       throw new Error(`unknown step: ${verb}`);
   }
 }
 
 for await (const line of createInterface({ input: process.stdin })) {
-  try {
-    const result = await run(...line.split(" "));
-    console.log(typeof result === "string" ? result : "ok");
-  } catch (error) {
-    if (!(error instanceof CoterieError)) throw error;
-    console.error(line, error.message);
-    console.log(`${error.name} ${error.code}${error.mayHaveApplied ? " unknown" : ""}`);
-  }
+  const result = await run(...line.split(" ")).catch(describe);
+  console.log(typeof result === "string" ? result : "ok");
 }

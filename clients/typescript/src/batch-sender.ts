@@ -1,0 +1,183 @@
+import { isDeepStrictEqual } from "node:util";
+import { invalid } from "./arguments.js";
+import { type Entry, parseDocument, siblingsOf } from "./documents.js";
+import {
+  asUnknown,
+  CoterieError,
+  isRetriable,
+  partialWrite,
+  problem,
+  UnavailableError,
+  withOutcome,
+} from "./errors.js";
+import { type Keys, OVERWRITE, type Versioned } from "./keys.js";
+import type { Scope } from "./scope.js";
+import { backoffMs, RETRY_PAUSE_MS } from "./transport.js";
+
+export interface BatchResult {
+  readonly key: string;
+  /** Why the request failed. A read of a missing key succeeds. */
+  readonly error?: CoterieError | undefined;
+  /** Whether this write was sent again after an unknown outcome. */
+  readonly resent: boolean;
+  /** Returns or throws what the same method of the bucket would have. */
+  get<T>(bucket: Keys<T>): Versioned<T>;
+}
+
+/** @internal */
+export interface Item {
+  bucket: Pick<Keys<unknown>, "name" | "scope" | "mayResend" | "onResend">;
+  key: string;
+  /** The bucket and the key. */
+  id: string;
+  isRead: boolean;
+  /** Whether a write can be sent twice to a bucket that keeps siblings. */
+  isRepeatable: boolean;
+  /** Undefined if there is nothing to send. */
+  line?: Uint8Array;
+  base64?: string;
+}
+
+interface Line extends Entry {
+  status: number;
+  partial?: boolean;
+  problem?: Record<string, unknown>;
+}
+
+const MAX_PART_REQUESTS = 1000;
+/** Below the default body limit of common proxies. A larger request is sent alone. */
+const MAX_PART_BYTES = 1_000_000;
+/** A part's timeout grows by the client's timeout for this many requests. */
+const REQUESTS_PER_TIMEOUT = 256;
+const NEWLINE = Uint8Array.of(10);
+
+/** @internal Sends a batch in parts that fit a node's limits, and retries the requests for which that is safe. */
+export class BatchSender {
+  private readonly results = new Map<Item, BatchResult>();
+
+  constructor(private readonly scope: Scope) {}
+
+  async send(items: Item[]): Promise<BatchResult[]> {
+    for (let part of split(items)) {
+      for (let attempt = 1; ; attempt++) {
+        if (!(await this.sendPart(part)) || attempt === this.scope.transport.attempts) break;
+        part = await this.selectRetries(part);
+        if (part.length === 0) break;
+        await this.scope.deadline.sleep(RETRY_PAUSE_MS + backoffMs(attempt));
+      }
+    }
+    return items.map((item) => this.results.get(item) ?? resultOf(item, { key: item.key }, false));
+  }
+
+  /** Returns false if the whole part failed, which the transport has already retried. */
+  private async sendPart(part: Item[]): Promise<boolean> {
+    let wasResent = false;
+    try {
+      const headers = { ...part[0]?.bucket.scope.headers, ...this.scope.headers };
+      const { body } = await this.scope.send({
+        method: "POST",
+        target: "/v1/batch",
+        headers: { ...headers, "content-type": "application/x-ndjson", [OVERWRITE]: "false" },
+        body: Buffer.concat(part.flatMap(({ line }) => (line ? [line, NEWLINE] : []))),
+        timeoutMs: this.scope.transport.timeoutMs * (1 + Math.floor(part.length / REQUESTS_PER_TIMEOUT)),
+        isRead: part.every((item) => item.isRead),
+        resend: () => this.mayResend(part),
+        onResend: () => {
+          wasResent = true;
+        },
+      });
+      const lines = Buffer.from(body).toString().split("\n");
+      for (const [index, item] of part.entries()) this.store(item, parseLine(item, lines[index]), wasResent);
+      return true;
+    } catch (error) {
+      if (!(error instanceof CoterieError)) throw error;
+      for (const item of part) this.store(item, item.isRead ? withOutcome(error, false) : error, wasResent);
+      return false;
+    }
+  }
+
+  /** A failure does not undo an earlier attempt whose outcome is unknown. */
+  private store(item: Item, outcome: Entry | CoterieError, wasPartResent: boolean): void {
+    const resent = !item.isRead && (wasPartResent || this.isUnknown(item));
+    if (resent) item.bucket.onResend();
+    this.results.set(
+      item,
+      resultOf(item, resent && outcome instanceof CoterieError ? asUnknown(outcome) : outcome, resent),
+    );
+  }
+
+  private isUnknown(item: Item): boolean {
+    return this.results.get(item)?.error?.mayHaveApplied ?? false;
+  }
+
+  private async mayResend(items: Item[]): Promise<boolean> {
+    const writes = items.filter((item) => !item.isRead);
+    if (!writes.every((item) => item.isRepeatable)) return false;
+    for (const bucket of new Set(writes.map((item) => item.bucket))) {
+      if (!(await bucket.mayResend(this.scope))) return false;
+    }
+    return true;
+  }
+
+  /** A request is not retried once a later one for its key has run, because that would reorder them. */
+  private async selectRetries(part: Item[]): Promise<Item[]> {
+    const unknown = part.filter((item) => this.isUnknown(item) && item.isRepeatable);
+    const mayResend = await this.mayResend(unknown).catch(() => false);
+    const finished = new Set<string>();
+    const retries: Item[] = [];
+    for (const item of [...part].reverse()) {
+      const isSafe = !this.isUnknown(item) || (mayResend && item.isRepeatable);
+      const status = this.results.get(item)?.error?.status ?? 0;
+      if (isSafe && isRetriable(status) && !finished.has(item.id)) retries.unshift(item);
+      else finished.add(item.id);
+    }
+    return retries;
+  }
+}
+
+/** Headers apply to a whole part, so a bucket with other options starts a new one. */
+function* split(items: Item[]): Generator<Item[]> {
+  let part: Item[] = [];
+  let bytes = 0;
+  for (const item of items) {
+    if (!item.line) continue;
+    const isFull = part.length === MAX_PART_REQUESTS || bytes + item.line.length >= MAX_PART_BYTES;
+    if (part[0] && (isFull || !isDeepStrictEqual(part[0].bucket.scope.headers, item.bucket.scope.headers))) {
+      yield part;
+      [part, bytes] = [[], 0];
+    }
+    part.push(item);
+    bytes += item.line.length + 1;
+  }
+  if (part.length > 0) yield part;
+}
+
+function parseLine({ isRead }: Item, source = ""): Entry | CoterieError {
+  try {
+    const line = parseDocument<Line>(source);
+    if (!Number.isInteger(line.status)) throw new SyntaxError("a result has no status");
+    if (line.partial) return partialWrite();
+    const isMissing = isRead && line.status === 404 && line.key !== undefined;
+    return line.status <= 300 || isMissing ? line : problem(line.status, line.problem ?? {}, isRead, false);
+  } catch (cause) {
+    return new UnavailableError("unreachable", "the response is incomplete", 0, !isRead, cause);
+  }
+}
+
+function resultOf(
+  { bucket: { name }, key, base64 }: Item,
+  outcome: Entry | CoterieError,
+  resent: boolean,
+): BatchResult {
+  return {
+    key,
+    error: outcome instanceof CoterieError ? outcome : undefined,
+    resent,
+    get(bucket) {
+      if (bucket?.name !== name) throw invalid("the bucket", bucket?.name ?? bucket, `the bucket object of '${name}'`);
+      if (outcome instanceof CoterieError) throw outcome;
+      const siblings = base64 === undefined ? siblingsOf(outcome) : [{ base64, expiresAt: outcome.expiresAt }];
+      return bucket.merged(key, siblings, outcome.context);
+    },
+  };
+}

@@ -1,0 +1,94 @@
+import { invalid, nonEmpty, record } from "./arguments.js";
+import { type BatchResult, BatchSender, type Item } from "./batch-sender.js";
+import { Bucket } from "./buckets.js";
+import { type Expiry, expiryFields } from "./expiry.js";
+import { isVersioned, requireVersioned, type Versioned } from "./keys.js";
+import { effectiveChanges, MapBucket, type MapChanges, type MapUpdateOptions, requestId } from "./maps.js";
+import type { CallOptions, Scope } from "./scope.js";
+import { json } from "./values.js";
+
+interface Fields {
+  op: "get" | "put" | "update" | "delete";
+  context?: string;
+  overwrite?: true;
+  id?: string;
+  base64?: string;
+}
+
+/** Many requests for ordinary keys and maps. It is not atomic, but requests for the same key run in order. */
+export class Batch {
+  private readonly items: Item[] = [];
+  /** A later write of these keys is not resent, because the repeated read would see it. */
+  private readonly readKeys = new Set<string>();
+
+  constructor(private readonly scope: Scope) {}
+
+  get<T>(bucket: Bucket<T> | MapBucket, key: string): this {
+    return this.append(bucket, key, { op: "get" });
+  }
+
+  put<T>(bucket: Bucket<T>, seen: Versioned<T>, value: T, expiry: Expiry = {}): this {
+    requireVersioned(seen);
+    return this.write(bucket, seen, value, expiry);
+  }
+
+  add<T>(bucket: Bucket<T>, key: string, value: T, expiry: Expiry = {}): this {
+    return this.write(bucket, { key }, value, expiry);
+  }
+
+  overwrite<T>(bucket: Bucket<T>, key: string, value: T, expiry: Expiry = {}): this {
+    return this.write(bucket, { key }, value, expiry, true);
+  }
+
+  delete<T>(bucket: Bucket<T> | MapBucket, key: string | Versioned<T>): this {
+    // `overwrite` makes a node before 0.5.0 reject what it would do only in part.
+    if (!isVersioned(key)) return this.append(bucket, key, { op: "delete", overwrite: true });
+    // A delete without a context would also remove values written after the read.
+    return this.append(bucket, key.key, key.version ? { op: "delete", context: key.version } : undefined);
+  }
+
+  /** It is not resent after an unknown outcome, but with `once` you can send the batch again. */
+  update(
+    maps: MapBucket,
+    key: string,
+    changes: MapChanges,
+    options: Omit<MapUpdateOptions, keyof CallOptions> = {},
+  ): this {
+    if (!(maps instanceof MapBucket)) throw invalid("the bucket", maps, "a result of maps()");
+    const { once, seen, ...expiry } = record(options);
+    const fields: Fields = { op: "update", id: requestId(once), context: seen?.version, ...expiryFields(expiry) };
+    const effective = effectiveChanges(changes, seen);
+    return this.append(maps, key, effective && { ...fields, ...effective });
+  }
+
+  /** Returns a result for each request, in order, whether it failed or not. */
+  async send(options?: CallOptions): Promise<BatchResult[]> {
+    return new BatchSender(this.scope.begin(options)).send([...this.items]);
+  }
+
+  /** Like `send`, but throws the first failure. The other requests may have taken effect. */
+  async sendOrFail(options?: CallOptions): Promise<BatchResult[]> {
+    const results = await this.send(options);
+    for (const { error } of results) if (error) throw error;
+    return results;
+  }
+
+  private write<T>(bucket: Bucket<T>, seen: Versioned<T>, value: T, expiry: Expiry, overwrite?: true): this {
+    if (!(bucket instanceof Bucket)) throw invalid("the bucket", bucket, "a result of bucket()");
+    const fields = bucket.valueFields(seen, value, expiry);
+    return this.append(bucket, seen.key, { op: "put", context: seen.version, overwrite, ...fields });
+  }
+
+  private append<T>(bucket: Bucket<T> | MapBucket, key: string, fields: Fields | undefined): this {
+    if (!(bucket instanceof Bucket || bucket instanceof MapBucket)) {
+      throw invalid("the bucket", bucket, "a result of bucket() or maps()");
+    }
+    const id = `${bucket.name}/${nonEmpty("the key", key)}`;
+    const isRead = fields?.op === "get";
+    if (isRead) this.readKeys.add(id);
+    const isRepeatable = !(fields?.overwrite || fields?.op === "update" || this.readKeys.has(id));
+    const line = fields && json().encode({ ...bucket.keyFields(key), ...fields });
+    this.items.push({ bucket, key, id, isRead, isRepeatable, line, base64: fields?.base64 });
+    return this;
+  }
+}

@@ -1,0 +1,307 @@
+import { invalid, nonEmpty, record } from "./arguments.js";
+import { bytesOf, type Entry, failOnAccess, parseDocument, type Sibling, siblingsOf } from "./documents.js";
+import { ConflictError, CoterieError, DecodeError, partialWrite } from "./errors.js";
+import { escapeKey, query, segment, unescapeKey } from "./escaping.js";
+import { latestExpiry } from "./expiry.js";
+import type { HeaderFields, Reply } from "./http.js";
+import { deletePages, type KeyPage, keyPage, paginate, type RangeOptions, rangePages } from "./listings.js";
+import { inexactIn, noteInexact } from "./numbers.js";
+import type { CallOptions, Scope } from "./scope.js";
+import type { Request } from "./transport.js";
+import { text } from "./values.js";
+
+/**
+ * What a read or write saw. `value` is undefined for a missing key. An ordinary key's `version` is its context.
+ * In an entry of a range, snapshot, watch or feed, reading an undecodable `value` throws.
+ */
+export interface Versioned<T> {
+  readonly key: string;
+  readonly value?: T;
+  readonly version?: string;
+  readonly expiresAt?: Date;
+}
+
+/** If `resent` is true, a write's earlier attempt may take effect too, even after later writes or a delete. */
+export interface Tracked<R> {
+  readonly result: R;
+  readonly resent: boolean;
+}
+
+export interface ChangeOptions extends CallOptions {
+  prefix?: string;
+  /** "2/8" selects the second eighth of the partitions. */
+  part?: `${number}/${number}`;
+  /** 1 to 1,000 events. */
+  pageSize?: number;
+}
+
+/** Process the events, and then store the cursor. A deleted key has no `value`. */
+export interface ChangePage<T> {
+  readonly events: Versioned<T>[];
+  readonly cursor: string;
+  readonly caughtUp: boolean;
+}
+
+export const CONTEXT = "coterie-context";
+export const OVERWRITE = "coterie-overwrite";
+export const REQUEST_ID = "coterie-request-id";
+const LONG_POLL_MS = 30_000;
+
+export const isVersioned = <T>(value: string | Versioned<T>): value is Versioned<T> =>
+  typeof value === "object" && typeof value?.key === "string";
+
+export function requireVersioned(seen: Versioned<unknown>): void {
+  if (typeof seen === "string") throw new TypeError(`put takes the result of get, not '${seen}'; use overwrite`);
+  if (!isVersioned(seen)) throw invalid("seen", seen, "the result of a read or write");
+}
+
+/** The version of a key that has a value, even an undecodable one. */
+function liveVersion(entry: Versioned<unknown>): string | undefined {
+  return Object.getOwnPropertyDescriptor(entry, "value")?.get || entry.value !== undefined ? entry.version : undefined;
+}
+
+/** Reads, listings and the writes of ordinary keys, which strong keys override. */
+export abstract class Keys<T> {
+  protected readonly isStrong: boolean = false;
+  private readonly escapedName: string;
+  /** @internal */
+  onResend = () => {};
+  /** @internal */
+  readonly scope: Scope;
+
+  constructor(
+    scope: Scope,
+    readonly name: string,
+    private readonly allowsResends: boolean,
+    private readonly merge?: (first: T, second: T) => T,
+  ) {
+    this.scope = scope;
+    this.escapedName = segment("the bucket name", name);
+  }
+
+  /** Reads a key, and merges its siblings. A value wins over a concurrent delete. */
+  async get(key: string, options?: CallOptions): Promise<Versioned<T>> {
+    return this.fromReply(key, await this.read(this.scope.begin(options), key));
+  }
+
+  /** Deletes a key, or only what a `Versioned` saw. For a strong key, the latter is a compare-and-set. */
+  async delete(key: string | Versioned<T>, options?: CallOptions): Promise<Versioned<T>> {
+    const scope = this.scope.begin(options);
+    const name = isVersioned(key) ? key.key : key;
+    const write = { method: "DELETE", target: this.target(name) };
+    const reply = await (isVersioned(key) ? this.replace(scope, write, key.version) : this.replaceAll(scope, write));
+    return this.written(name, undefined, reply);
+  }
+
+  /** Returns the number of deleted keys. It is not atomic, and a concurrent write survives. */
+  async deleteByPrefix(prefix: string, options?: CallOptions): Promise<number> {
+    if (prefix === "") throw new TypeError("the prefix is empty; deleteAll deletes every key");
+    return deletePages(this.scope.begin(options), this.path, { prefix: escapeKey("the prefix", prefix) });
+  }
+
+  /** Like `deleteByPrefix`, for every key. */
+  async deleteAll(options?: CallOptions): Promise<number> {
+    return deletePages(this.scope.begin(options), this.path, { all: true });
+  }
+
+  /** Calls `writes` with a view of this bucket, and reports whether it resent one after an unknown outcome. */
+  async tracked<R>(writes: (view: this) => Promise<R>): Promise<Tracked<R>> {
+    let resent = false;
+    const view: this = Object.create(this);
+    view.onResend = () => {
+      this.onResend();
+      resent = true;
+    };
+    const result = await writes(view);
+    return { result, resent };
+  }
+
+  /** Lists one page of keys. */
+  async page(
+    prefix = "",
+    options: CallOptions & { after?: string | undefined; limit?: number } = {},
+  ): Promise<KeyPage> {
+    const { after, limit, ...call } = record(options);
+    return keyPage(this.scope.begin(call), this.path, prefix, after, limit);
+  }
+
+  /** Lists all keys, and logs a warning if a page is incomplete. */
+  async *keys(prefix = "", options: CallOptions & { pageSize?: number } = {}): AsyncGenerator<string> {
+    const { pageSize, ...call } = record(options);
+    const scope = this.scope.begin(call);
+    yield* paginate(this.name, (after) => keyPage(scope, this.path, prefix, after, pageSize));
+  }
+
+  /** Reads a collection in key order. The prefix begins with the collection and its "/". It is not a snapshot. */
+  async *range(prefix: string, options: RangeOptions = {}): AsyncGenerator<Versioned<T>> {
+    for await (const entry of paginate(this.name, rangePages(this.scope, this.path, prefix, options))) {
+      yield this.fromEntry(entry);
+    }
+  }
+
+  /** Yields the key's state, unless that is the given `Versioned`, and then its changes. Quick writes may yield one. */
+  async *watch(key: string | Versioned<T>, options?: CallOptions): AsyncGenerator<Versioned<T>, never> {
+    const scope = this.scope.begin(options);
+    const name = isVersioned(key) ? key.key : key;
+    let previous = isVersioned(key) ? liveVersion(key) : null;
+    let headers: HeaderFields = {};
+    for (let waitMs = 0; ; waitMs = LONG_POLL_MS) {
+      const target = this.target(name) + (waitMs ? `?wait=${waitMs}ms` : "");
+      const reply = await scope.send({ method: "GET", target, headers, mayBeMissing: true, waitMs });
+      if (reply.status === 304) continue;
+      headers = reply.headers.etag ? { "if-none-match": reply.headers.etag } : {};
+      const current = this.entry(name, this.siblings(name, reply), this.version(reply));
+      if (liveVersion(current) !== previous) yield current;
+      previous = liveVersion(current);
+    }
+  }
+
+  /** Follows the bucket's change feed from "start", "now" or a page's cursor, until the loop is left. */
+  async *changes(since = "start", options: ChangeOptions = {}): AsyncGenerator<ChangePage<T>, never> {
+    const { prefix = "", part, pageSize: limit, ...call } = record(options);
+    const scope = this.scope.begin(call);
+    const selection = query({ strong: this.isStrong, prefix: escapeKey("prefix", prefix) || undefined, part, limit });
+    let page = { events: [] as Entry[], cursor: nonEmpty("the cursor", since), caughtUp: false };
+    for (;;) {
+      const waitMs = page.caughtUp ? LONG_POLL_MS : 0;
+      const target = `/v1/changes/${this.escapedName}?${selection}&wait=${waitMs}ms`;
+      // A cursor can be too long for the request line.
+      const reply = await scope.send({ method: "GET", target, headers: { "last-event-id": page.cursor }, waitMs });
+      page = parseDocument(text.decode(reply.body));
+      yield { ...page, events: page.events.map((entry) => this.fromEntry(entry)) };
+    }
+  }
+
+  protected abstract decode(body: Uint8Array, sibling: Sibling, key: string): T;
+
+  protected undecodable(what: string, cause: unknown): CoterieError {
+    return new DecodeError("undecodable", `${what} in '${this.name}': ${cause}`, 0, false, cause);
+  }
+
+  /** @internal */
+  merged(key: string, siblings: Sibling[], version?: string): Versioned<T> {
+    let value: T | undefined;
+    let inexact: string[] = [];
+    for (const sibling of siblings) {
+      let next: T;
+      try {
+        const body = bytesOf(sibling);
+        next = this.decode(body, sibling, key);
+        inexact = inexactIn(body)?.concat(inexact) ?? inexact;
+      } catch (cause) {
+        throw cause instanceof ConflictError ? cause : this.undecodable(`a value of '${key}'`, cause);
+      }
+      value = value === undefined ? next : this.merge?.(value, next);
+      if (value === undefined || value === null) throw new TypeError(`merging '${key}' returned ${value}`);
+    }
+    const result = { key, value, version, expiresAt: latestExpiry(siblings) };
+    noteInexact(result, inexact);
+    noteInexact(value, inexact);
+    return result;
+  }
+
+  /** @internal */
+  fromEntry(entry: Entry): Versioned<T> {
+    return this.entry(unescapeKey(entry.key), siblingsOf(entry), entry.context ?? entry.version);
+  }
+
+  private entry(key: string, siblings: Sibling[], version?: string): Versioned<T> {
+    try {
+      return this.merged(key, siblings, version);
+    } catch (error) {
+      return failOnAccess({ key, version, expiresAt: latestExpiry(siblings) }, "value", error);
+    }
+  }
+
+  protected fromReply(key: string, reply: Reply): Versioned<T> {
+    return this.merged(key, this.siblings(key, reply), this.version(reply));
+  }
+
+  private siblings(key: string, { status, headers, body }: Reply): Sibling[] {
+    if (status === 404) return [];
+    if (status === 304) throw new CoterieError("http-304", `'${key}' matches the header If-None-Match`, status);
+    if (status !== 300) return [{ body, contentType: headers["content-type"], expiresAt: headers["coterie-expires"] }];
+    try {
+      return parseDocument<{ siblings: Sibling[] }>(text.decode(body)).siblings.filter(({ deleted }) => !deleted);
+    } catch (cause) {
+      throw this.undecodable(`a value of '${key}'`, cause);
+    }
+  }
+
+  protected version(reply: Reply): string | undefined {
+    return reply.headers[CONTEXT];
+  }
+
+  private get path(): string {
+    return (this.isStrong ? "/v1/strong/" : "/v1/kv/") + this.escapedName;
+  }
+
+  protected target(key: string): string {
+    return `${this.path}/${segment("the key", key)}`;
+  }
+
+  /** @internal */
+  keyFields(key: string): { bucket: string; key: string } {
+    return { bucket: this.name, key: escapeKey("the key", nonEmpty("the key", key)) };
+  }
+
+  protected read(scope: Scope, key: string): Promise<Reply> {
+    return scope.send({ method: "GET", target: this.target(key), mayBeMissing: true });
+  }
+
+  protected send(scope: Scope, write: Request, headers: HeaderFields, resend: Request["resend"]): Promise<Reply> {
+    return scope.send({
+      ...write,
+      headers: { ...write.headers, ...headers },
+      resend: this.allowsResends && resend,
+      onResend: this.onResend,
+    });
+  }
+
+  protected written(key: string, value: T | undefined, reply: Reply | undefined): Versioned<T> {
+    if (!reply) return { key };
+    const expiresAt = latestExpiry([{ expiresAt: reply.headers["coterie-expires"] }]);
+    return { key, value, version: this.version(reply), expiresAt };
+  }
+
+  protected async replace(scope: Scope, write: Request, version?: string): Promise<Reply | undefined> {
+    // A delete without a context would also remove values written after the read.
+    if (!version && write.method === "DELETE") return undefined;
+    const headers: HeaderFields = version ? { [CONTEXT]: version } : { [OVERWRITE]: "false" };
+    return this.send(scope, write, headers, () => this.mayResend(scope));
+  }
+
+  /** @internal With last-write-wins, a late attempt could replace newer values. */
+  async mayResend(scope: Scope): Promise<boolean> {
+    // The write holds a connection, so waiting for another one could deadlock.
+    const read = { method: "GET", target: `/v1/buckets/${this.escapedName}`, waitMs: 0 };
+    return this.allowsResends && (await scope.json<{ conflict: string }>(read)).conflict === "siblings";
+  }
+
+  /** Returns nothing unless R primaries responded. The node then does the read, and the write is not resent. */
+  protected async readBeforeWrite(scope: Scope, target: string): Promise<Reply | undefined> {
+    try {
+      const read = await scope.send({ method: "HEAD", target, mayBeMissing: true });
+      const primaries = (read.headers["coterie-replicas"] ?? "").split(",").filter((node) => !node.includes("("));
+      return primaries.length < Number(read.headers["coterie-quorum-met"]?.split("/")[1]) ? undefined : read;
+    } catch (error) {
+      if (error instanceof CoterieError && error.status) return undefined;
+      throw error;
+    }
+  }
+
+  /** Reads the context first, because only a write with a context can be resent. */
+  protected async replaceAll(scope: Scope, write: Request): Promise<Reply | undefined> {
+    const read = await this.readBeforeWrite(scope, write.target);
+    try {
+      if (read) return await this.replace(scope, write, this.version(read));
+    } catch (error) {
+      // Concurrent overwrites can reach the sibling limit, which the node's own overwrite cannot.
+      if (!(error instanceof ConflictError) || error.mayHaveApplied) throw error;
+    }
+    const reply = await this.send(scope, write, { [OVERWRITE]: "true" }, false);
+    if (reply.headers["coterie-partial"] || /overwrite/i.test(reply.headers["coterie-ignored"] ?? ""))
+      throw partialWrite();
+    return reply;
+  }
+}

@@ -1,0 +1,101 @@
+import { randomUUID } from "node:crypto";
+import { invalid, record, rejectUnknown } from "./arguments.js";
+import { failOnAccess, parseDocument, type Sibling } from "./documents.js";
+import { ConflictError } from "./errors.js";
+import { splitExpiry, type WriteOptions } from "./expiry.js";
+import { CONTEXT, isVersioned, Keys, REQUEST_ID, type Versioned } from "./keys.js";
+import { inexactIn, inexactNumbers, noteInexact } from "./numbers.js";
+import { jsonRequest } from "./scope.js";
+import { json, rejectRounded, text } from "./values.js";
+
+/** Reading a counter or register throws a `DecodeError` if it has an integer that JavaScript would round. */
+export interface MapValue {
+  counters: Record<string, number>;
+  sets: Record<string, string[]>;
+  registers: Record<string, unknown>;
+  flags: string[];
+}
+
+export interface MapChanges {
+  increment?: Record<string, number>;
+  add?: Record<string, string[]>;
+  remove?: Record<string, string[]>;
+  assign?: Record<string, unknown>;
+  enable?: string[];
+  disable?: string[];
+  clear?: string[];
+}
+
+export interface MapUpdateOptions extends WriteOptions {
+  /** True or a unique id. It makes increments count once, so the update is resent after an unknown outcome. */
+  once?: boolean | string;
+  /** Limits the removals to what this read returned. */
+  seen?: Versioned<MapValue>;
+}
+
+const MAP_TYPE = "application/vnd.coterie.map+json";
+
+export function requestId(once: boolean | string = false): string | undefined {
+  if (typeof once === "boolean") return once ? randomUUID() : undefined;
+  if (typeof once === "string" && /^[\w.-]{1,64}$/.test(once)) return once;
+  throw new TypeError(`once is '${once}', but an id must be 1 to 64 of A-Z a-z 0-9 . _ -`);
+}
+
+/** Checks the changes, and drops the removals if `seen` found no map. Returns nothing if no change is left. */
+export function effectiveChanges(changes: MapChanges, seen?: Versioned<MapValue>): MapChanges | undefined {
+  const { remove, disable, clear, ...others } = record(changes, "the changes argument");
+  const { increment, add, assign, enable, force, ...unknown }: MapChanges & { force?: unknown } = others;
+  rejectUnknown(unknown, "map operation");
+  if (!seen) return changes;
+  if (!isVersioned(seen)) throw invalid("seen", seen, "the result of a read");
+  if (assign && inexactIn(seen)) rejectRounded(json().encode(assign), inexactIn(seen));
+  if (seen.version) return changes;
+  return increment || add || assign || enable ? others : undefined;
+}
+
+/** Maps of counters, sets, registers and flags, which merge concurrent updates by themselves. */
+export class MapBucket extends Keys<MapValue> {
+  /** Applies the changes atomically, removals first. */
+  async update(key: string, changes: MapChanges, options: MapUpdateOptions = {}): Promise<void> {
+    const { once, seen, ...others } = record(options);
+    const [headers, call] = splitExpiry(others);
+    const scope = this.scope.begin(call);
+    const target = this.target(key);
+    const id = requestId(once);
+    const request = (document?: MapChanges) => document && jsonRequest("POST", target, document);
+    let write = request(effectiveChanges(changes, seen));
+    let context = seen?.version;
+    let resend = id !== undefined;
+    if (id && !seen && (changes.remove || changes.disable || changes.clear)) {
+      // Without a context, an attempt that a frozen node runs late would remove newer additions.
+      const read = await this.readBeforeWrite(scope.without("coterie-r"), target);
+      context = read && this.version(read);
+      if (!read) resend = false;
+      else if (!context) write = request(effectiveChanges(changes, { key }));
+    }
+    if (id) headers[REQUEST_ID] = id;
+    if (context) headers[CONTEXT] = context;
+    if (write) await this.send(scope, write, headers, resend);
+  }
+
+  protected decode(body: Uint8Array, { contentType, plain }: Sibling, key: string): MapValue {
+    if (contentType !== MAP_TYPE || plain)
+      throw new ConflictError("conflict", "the key has a plain value, not a map", 409);
+    const source = text.decode(body);
+    const map = { counters: {}, sets: {}, registers: {}, flags: [], ...JSON.parse(source) };
+    const inexact = inexactNumbers(source);
+    if (inexact.length === 0) return map;
+    for (const holder of [body, map.registers]) noteInexact(holder, inexact);
+    const unparsed = parseDocument<Record<string, Record<string, string>>>(source, (_name, depth) => depth === 2);
+    for (const section of ["counters", "registers"]) {
+      for (const [name, field] of Object.entries(unparsed[section] ?? {})) {
+        try {
+          map[section][name] = json().decode(text.encode(field));
+        } catch (cause) {
+          failOnAccess(map[section], name, this.undecodable(`the field '${name}' of '${key}'`, cause));
+        }
+      }
+    }
+    return map;
+  }
+}

@@ -1,0 +1,32 @@
+/** Strings, member names, punctuation and numbers. */
+export const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*":?|[[\]{},]|-?\d[\d.eE+-]*/g;
+
+/** The significant digits and the exponent, which are equal for 1.50 and 15e-1. */
+function normalize(number: string): string {
+  const [, whole = "", fraction = "", exponent = 0] = /(\d+)\.?(\d*)(?:e(.+))?/i.exec(number) ?? [];
+  const digits = /[1-9](?:\d*[1-9])?/.exec(whole + fraction);
+  return digits ? `${digits[0]}e${Number(exponent) + whole.length - digits.index}` : "0";
+}
+
+/** The numbers of a JSON text whose value changes if JavaScript parses and writes them. */
+export function inexactNumbers(source: string): string[] {
+  if (!/[\d.]{16}|\d[eE][+-]?\d{3}/.test(source)) return [];
+  return (source.match(JSON_TOKEN) ?? []).filter(
+    (token) => /^[-\d]/.test(token) && normalize(token) !== normalize(String(Number(token))),
+  );
+}
+
+/** The inexact numbers behind the results of reads, and behind the objects in their values. */
+const origins = new WeakMap<object, string[]>();
+
+export function noteInexact(holder: unknown, numbers: string[]): void {
+  if (numbers.length > 0 && typeof holder === "object" && holder) origins.set(holder, numbers);
+}
+
+export const inexactIn = (holder: unknown) => origins.get(holder as object);
+
+/** Returns one of `numbers` that a JSON text has only in its rounded form. */
+export function findRounded(source: string, numbers: string[]): string | undefined {
+  const tokens = new Set(source.match(JSON_TOKEN));
+  return numbers.find((number) => !tokens.has(number) && tokens.has(String(Number(number))));
+}
