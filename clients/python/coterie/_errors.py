@@ -1,5 +1,7 @@
 """The errors, and what a response says about the outcome of a write."""
 
+from typing import Any
+
 import httpx
 
 TRANSIENT = (429, 502, 503, 504)
@@ -50,12 +52,26 @@ _BY_STATUS: dict[int, type[CoterieError]] = {
 }
 
 
+def _fields(response: httpx.Response) -> dict[str, Any]:
+    try:
+        return dict(response.json())
+    except (ValueError, TypeError):
+        return {}
+
+
+def is_absent(response: httpx.Response) -> bool:
+    """Whether a 404 is about the key, unlike that of a proxy or a wrong path. A response to HEAD has only headers."""
+    if response.status_code != 404:
+        return False
+    fields = _fields(response)
+    return "Coterie-Coordinator" in response.headers or (
+        fields.get("type") == _PROBLEM + "not-found" and "key" in fields
+    )
+
+
 def problem(response: httpx.Response, is_read: bool, earlier_may_have_applied: bool) -> CoterieError:
     status = response.status_code
-    try:
-        fields = dict(response.json())
-    except (ValueError, TypeError):
-        fields = {}
+    fields = _fields(response)
     urn = str(fields.get("type"))
     code = urn.removeprefix(_PROBLEM) if urn.startswith(_PROBLEM) else f"http-{status}"
     if "outcome" in fields:

@@ -1,18 +1,17 @@
 """The health of the nodes, and the choice between them. Requests start the probes, so an idle client sends nothing."""
 
 import logging
-from collections.abc import Callable, Sequence
-from concurrent.futures import Future
+from collections.abc import Sequence
 from math import inf
-from threading import Lock, Thread
+from threading import Lock
 from time import monotonic
-from typing import TypeVar
 
 import httpx
 
+from ._connections import Exchange
 from ._errors import TRANSIENT
+from ._io import IO, Task
 
-T = TypeVar("T")
 LOG = logging.getLogger("coterie")
 
 # Times are in seconds.
@@ -25,34 +24,21 @@ READS_PER_HEDGE = 10
 MAX_HEDGE_CREDIT = 100 * READS_PER_HEDGE
 
 
-def in_background(task: Callable[[], T]) -> Future[T]:
-    """Uses a daemon thread, because an executor would delay the program's exit while a node is frozen."""
-    future: Future[T] = Future()
-
-    def run() -> None:
-        try:
-            future.set_result(task())
-        except Exception as error:
-            future.set_exception(error)
-
-    Thread(target=run, name="coterie-request", daemon=True).start()
-    return future
-
-
 def _reports_sickness(response: httpx.Response) -> bool:
     return response.headers.get("Coterie-Health") not in (None, "healthy")
 
 
 class Node:
-    def __init__(self, url: str, http: httpx.Client) -> None:
+    def __init__(self, url: str, io: IO) -> None:
         self.url = url.rstrip("/")
         self.region: str | None = None
         self.identified = self.failed = self.sick = False
         self.silent_since = inf
-        self._http = http
+        self.probe_failure: Exception | None = None
+        self._io = io
         self._lock = Lock()
         self._probed_at = -inf
-        self._probe: Future[None] | None = None
+        self._probe: Task | None = None
 
     def is_suspect(self) -> bool:
         return not self.identified or self.sick or monotonic() - self.silent_since > SUSPECT_AFTER
@@ -69,20 +55,21 @@ class Node:
         if _reports_sickness(response):
             self.sick = True
 
-    def probe(self, at_most_every: float = 0) -> Future[None]:
+    def probe(self, at_most_every: float = 0) -> Task:
         with self._lock:
             if self._probe is None or (self._probe.done() and monotonic() - self._probed_at >= at_most_every):
                 self._probed_at = monotonic()
                 self.silent_since = min(self.silent_since, self._probed_at)
-                self._probe = in_background(self._run_probe)
+                self._probe = self._io.spawn(self._run_probe)
             return self._probe
 
-    def _run_probe(self) -> None:
-        try:
-            response = self._http.get(self.url + "/health/ready", timeout=PROBE_TIMEOUT)
-        except Exception:
-            self.failed = True
-            raise
+    async def _run_probe(self) -> None:
+        exchange = Exchange(httpx.Request("GET", self.url + "/health/ready"), PROBE_TIMEOUT, PROBE_TIMEOUT)
+        await self._io.perform(exchange)
+        if isinstance(response := exchange.outcome, Exception):
+            self.failed, self.probe_failure = True, response
+            return
+        self.probe_failure = None
         self.on_response(response)
         self.failed = response.status_code in TRANSIENT
         if not self.failed:
@@ -99,10 +86,6 @@ class NodeSelector:
         self._fail_over = fail_over
         self._first_used: Node | None = None
         self._warned = False
-
-    def after_fork(self, http: httpx.Client) -> "NodeSelector":
-        """Returns a selector that stays in the same region, and probes the nodes again."""
-        return NodeSelector([Node(node.url, http) for node in self._nodes], self._own_region(), self._fail_over)
 
     def unidentified(self) -> list[Node]:
         """The nodes whose region is unknown. Call this before `choose`, because a probe may end in between."""
@@ -136,13 +119,13 @@ class NodeSelector:
 
     def describe_regions(self) -> str:
         remote = ", ".join(f"{node.url} is in '{node.region}'" for node in self._nodes if self._is_remote(node))
-        return f"only the region '{self._own_region()}' is used, but {remote}"
+        return f"only the region '{self.own_region()}' is used, but {remote}"
 
-    def _own_region(self) -> str | None:
+    def own_region(self) -> str | None:
         return self._first_used.region if self._first_used else self._region
 
     def _is_remote(self, node: Node) -> bool:
-        return self._own_region() is not None and node.region not in (None, self._own_region())
+        return self.own_region() is not None and node.region not in (None, self.own_region())
 
 
 class HedgeBudget:

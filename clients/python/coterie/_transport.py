@@ -1,26 +1,33 @@
-"""Retries and hedging."""
+"""Retries and hedging, for either kind of I/O."""
 
 import re
 import ssl
-from collections.abc import Callable
-from concurrent.futures import FIRST_COMPLETED, Future, wait
+from abc import ABC, abstractmethod
+from asyncio import AbstractEventLoop
+from collections.abc import Awaitable, Callable, Sequence
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass
+from functools import partial
 from itertools import count
+from math import inf
 from os import getpid
 from random import uniform
-from time import monotonic, sleep
+from time import monotonic
 
 import httpx
 
-from ._connections import Connections
-from ._errors import RETRIABLE, CoterieError, UnavailableError, problem
-from ._nodes import HedgeBudget, Node, NodeSelector, in_background
+from ._connections import Exchange
+from ._errors import RETRIABLE, CoterieError, UnavailableError, is_absent, problem
+from ._io import CHECK_INTERVAL, IO, Task, Work
+from ._nodes import PROBE_INTERVAL, HedgeBudget, Node, NodeSelector
 
 # Times are in seconds.
 MAX_RETRY_WINDOW = 300  # half of the time for which the cluster deduplicates request ids
 MAX_RETRY_AFTER = 60
-CHECK_INTERVAL = 0.25
 MIN_UPLOAD_BYTES_PER_SECOND = 64_000
+
+_HEADERS = {"accept": "*/*", "accept-encoding": "gzip", "user-agent": f"python-httpx/{httpx.__version__}"}
+_KEY = re.compile("/v1/(kv|strong)/[^/?]+/[^?]")
 
 
 @dataclass(frozen=True)
@@ -30,177 +37,272 @@ class Request:
     headers: dict[str, str]
     body: bytes = b""
     # Whether a write may be repeated after an unknown outcome, or how to find that out.
-    resend: bool | Callable[[], bool] = False
+    resend: bool | Callable[[], Awaitable[bool]] = False
     on_resend: tuple[Callable[[], None], ...] = ()
+    deadline: float | None = None  # the monotonic time that ends all attempts
+    wait: float = 0  # how long the node may hold a long poll
+    read_only: bool = False  # a POST that only reads
+    urgent: bool = False  # never waits behind other requests
 
 
-class _ProcessState:
-    """What a forked process cannot use: sockets, locks, and the results of threads that it does not have."""
+@dataclass(frozen=True)
+class _State:
+    """What another process or event loop cannot use: sockets, locks, and the results of tasks that it does not run."""
 
-    def __init__(self, tls: ssl.SSLContext, nodes: Callable[[httpx.Client], NodeSelector]) -> None:
-        self.connections = Connections(tls)
-        self.http = httpx.Client(transport=self.connections, trust_env=False)
-        self.nodes = nodes(self.http)
-        self.hedges = HedgeBudget()
+    io: IO
+    nodes: NodeSelector
+    hedges: HedgeBudget
 
 
-class Transport:
+class Transport(ABC):
     def __init__(
         self,
+        urls: Sequence[str],
         tls: ssl.SSLContext,
-        nodes: Callable[[httpx.Client], NodeSelector],
         headers: dict[str, str],
         timeout: float,
         attempts: int,
+        region: str | None,
+        fail_over: bool,
     ) -> None:
-        self.headers = headers
+        self.headers = _HEADERS | _lower_case(headers)
         self.timeout = timeout
         self.attempts = attempts
         self.turns = count()
         self.is_closed = False
+        self._urls = urls
         self._tls = tls
+        self._region = region
+        self._fail_over = fail_over
         # Inherited states stay referenced and are never closed, because a daemon may have reused their descriptors.
-        self._states = {getpid(): _ProcessState(tls, nodes)}
+        self._states: dict[tuple[int, AbstractEventLoop | None], _State] = {}
 
-    def state(self) -> _ProcessState:
-        """Compares process ids, because a server that forks in C may skip the hooks of `os.register_at_fork`."""
-        if state := self._states.get(getpid()):
-            return state
-        inherited = list(self._states.values())[-1]
-        # setdefault is atomic. A lock could have been held at the fork.
-        return self._states.setdefault(getpid(), _ProcessState(self._tls, inherited.nodes.after_fork))
-
-    def close(self) -> None:
-        self.is_closed = True
-        self.state().http.close()
-
-    def send(self, request: Request) -> httpx.Response:
-        """Returns a successful response, or a read's 404 for a missing key."""
+    async def send(self, request: Request) -> httpx.Response:
+        """Returns a successful response, a 304, or a 404 that says that the key or the lock is absent."""
         call = _Call(self, request)
         try:
-            return call.run()
+            return await call.run()
         finally:
-            for message in call.sent:
-                call.state.connections.abort(message)
+            call.end()
+
+    async def sleep(self, seconds: float) -> None:
+        await self.state().io.sleep(max(seconds, 0))
+
+    def spawn(self, work: Work[object]) -> Task:
+        return self.state().io.spawn(work)
+
+    async def close(self) -> None:
+        self.is_closed = True
+        await self.state().io.close()
+
+    def state(self) -> _State:
+        """Compares process ids, because a server that forks in C may skip the hooks of `os.register_at_fork`."""
+        owner = getpid(), self._loop()
+        if state := self._states.get(owner):
+            return state
+        for (process, loop), state in self._states.copy().items():
+            self._region = self._region or state.nodes.own_region()
+            if process == getpid() and loop and loop.is_closed():
+                self._states.pop((process, loop), None)
+        io = self._create_io()
+        nodes = NodeSelector([Node(url, io) for url in self._urls], self._region, self._fail_over)
+        # setdefault is atomic. A lock could have been held at the fork.
+        return self._states.setdefault(owner, _State(io, nodes, HedgeBudget()))
+
+    def _loop(self) -> AbstractEventLoop | None:
+        return None
+
+    @abstractmethod
+    def _create_io(self) -> IO:
+        """Runs at the first use in each process and event loop."""
+
+
+def _lower_case(headers: dict[str, str]) -> dict[str, str]:
+    return {name.lower(): value for name, value in headers.items()}
+
+
+@dataclass
+class _Attempt:
+    node: Node
+    exchange: Exchange
+    started: float
+    expires: float
 
 
 class _Call:
     """One request across all its attempts. A slow attempt may get a second one beside it, called a hedge."""
 
     def __init__(self, transport: Transport, request: Request) -> None:
+        state = transport.state()
+        self.io, self.nodes, self.hedges = state.io, state.nodes, state.hedges
         self.transport = transport
-        self.state = transport.state()
-        self.nodes = self.state.nodes
         self.request = request
-        self.is_read = request.method in ("GET", "HEAD")
-        self.is_key_read = self.is_read and request.target.count("/") == 4
-        self.timeout = transport.timeout + len(request.body) / MIN_UPLOAD_BYTES_PER_SECOND
+        self.is_read = request.read_only or request.method in ("GET", "HEAD")
+        self.is_key_read = self.is_read and not request.wait and bool(_KEY.match(request.target))
+        self.deadline = inf if request.deadline is None else request.deadline
         self.turn = next(transport.turns)
         self.retry_until = monotonic() + MAX_RETRY_WINDOW
         self.tried: list[Node] = []
-        self.sent: list[httpx.Request] = []
-        self.running: dict[Future[httpx.Response], tuple[Node, float]] = {}
+        self.exchanges: list[Exchange] = []
+        self.running: dict[Task, _Attempt] = {}
         self.not_before: dict[Node, float] = {}
         self.failures: dict[Node, str] = {}
-        self.may_have_applied = False
-        self.resend: Future[bool] | None = None
+        self.may_have_applied = self.has_ended = False
+        self.resend = self.is_read or (None if callable(request.resend) else request.resend)
+        self.resend_lookup: Task | None = None
 
-    def run(self) -> httpx.Response:
+    async def run(self) -> httpx.Response:
         while True:
-            result = self.attempt()
+            result = await self.attempt()
             if isinstance(result, httpx.Response):
                 return result
-            if not self.has_attempts_left() or (self.may_have_applied and not self.may_resend(None)):
+            if not self.has_attempts_left():
                 raise result
-            sleep(self.pause())
+            if self.may_have_applied and not await self.may_resend(self.left(MAX_RETRY_WINDOW)):
+                self.require_open()
+                raise result
+            await self.io.sleep(self.left(self.pause()))
 
-    def attempt(self) -> httpx.Response | CoterieError:
-        """Returns an error that may be retried, and raises a final one."""
+    def end(self) -> None:
+        """Stops what still runs, so that a frozen node does not run it later."""
+        self.has_ended = True
+        for exchange in self.exchanges:
+            exchange.abort()
+        for task in (*self.running, self.resend_lookup):
+            if task:
+                task.cancel()
+
+    def require_open(self) -> None:
+        """Ends the call if its time is up, or the client is closed."""
         if self.transport.is_closed:
-            raise CoterieError("closed", "the client is closed", 0, self.may_have_applied)
-        node, probe_failure = self.choose()
-        if probe_failure:
-            self.tried.append(node)
-            return self.on_failure(node, probe_failure, was_sent=False)
-        if (remaining := self.not_before.get(node, 0) - monotonic()) > 0:
-            sleep(remaining)
-        self.start(node)
-        delay = self.state.hedges.delay()
-        while True:
-            wait(self.running, min(delay, self.timeout), FIRST_COMPLETED)
-            delay = CHECK_INTERVAL
-            for future, (node, started) in list(self.running.items()):
-                if future.done() or monotonic() - started > self.timeout:
-                    result = self.finish(future)
-                    if isinstance(result, httpx.Response) or not self.running:
-                        return result
-                elif self.nodes.uses_probes:
-                    self.check(node)
+            self.end()
+            raise CoterieError("closed", "the client is closed", 0, self.is_uncertain())
+        if self.has_ended or monotonic() >= self.deadline:
+            self.end()
+            detail = "; ".join(["the call did not end within its timeout", *self.failures.values()])
+            raise UnavailableError("timeout", detail, 0, self.is_uncertain())
 
-    def choose(self) -> tuple[Node, BaseException | None]:
-        probed: dict[Node, BaseException | None] = {}
+    def is_uncertain(self) -> bool:
+        in_flight = any(attempt.exchange.was_sent for attempt in self.running.values())
+        return self.may_have_applied or (in_flight and not self.is_read)
+
+    async def attempt(self) -> httpx.Response | CoterieError:
+        """Returns an error that may be retried, and raises a final one.
+
+        A probe, the queue and connecting each get half of the remaining time, so that the node has time to respond.
+        """
+        self.require_open()
+        expires = monotonic() + self.transport.timeout
+        node, probe_failure = await self.choose(expires)
+        self.tried.append(node)
+        if probe_failure:
+            return self.on_failure(node, probe_failure)
+        if (pause := self.not_before.get(node, 0) - monotonic()) > 0:
+            await self.io.sleep(self.left(pause))
+            expires += pause
+        patience = self.left((expires - monotonic()) / 2)
+        queue = self.io.admit(node.url, patience, lambda: node.is_down() and bool(self.alternative(node)))
+        async with nullcontext(True) if self.request.urgent or self.request.wait else queue as admitted:
+            self.require_open()
+            if not admitted:
+                return self.on_failure(node, TimeoutError("all connections to the node are busy"))
+            first = self.prepare(node, expires)
+            due = min(first.started + self.hedges.delay(), first.expires, self.deadline)
+            return await self.io.supervise(first.exchange, due, partial(self.watch, first, due))
+
+    async def choose(self, expires: float) -> tuple[Node, Exception | None]:
+        probed: dict[Node, Exception | None] = {}
         unidentified = self.nodes.unidentified()
         while node := self.nodes.choose(self.turn, self.tried):
             if node not in unidentified or node in probed:
                 return node, probed.get(node)
-            try:
-                probed[node] = None if node.identified else node.probe().exception(self.timeout)
-            except TimeoutError as error:
-                node.failed = True
-                probed[node] = error
+            probed[node] = None
+            if not node.identified:
+                probe = node.probe()
+                await self.io.wait([probe], self.left((expires - monotonic()) / 2))
+                self.require_open()
+                probed[node] = node.probe_failure if probe.done() else TimeoutError("timed out")
+                if probed[node]:
+                    node.failed = True
         raise UnavailableError("unreachable", self.nodes.describe_regions(), 0, self.may_have_applied)
 
-    def start(self, node: Node) -> None:
-        http, request = self.state.http, self.request
-        headers = self.transport.headers | request.headers
-        message = http.build_request(
-            request.method,
-            node.url + request.target,
-            headers=headers,
-            content=request.body,
-            timeout=httpx.Timeout(self.timeout, connect=self.timeout / 2),
-        )
+    def prepare(self, node: Node, expires: float) -> _Attempt:
+        request, now = self.request, monotonic()
+        connect_timeout = max(expires - now, 0) / 2
+        expires += request.wait + len(request.body) / MIN_UPLOAD_BYTES_PER_SECOND
+        headers = self.transport.headers | _lower_case(request.headers)
+        message = httpx.Request(request.method, node.url + request.target, headers=headers, content=request.body)
+        exchange = Exchange(message, connect_timeout, max(expires - now, 0))
+        self.exchanges.append(exchange)
+        if self.has_ended:
+            exchange.abort()  # the calling thread was interrupted while another one watched its request
         if self.may_have_applied or self.running:
             for listener in request.on_resend:
                 listener()
-        self.tried.append(node)
-        self.sent.append(message)
-        self.running[in_background(lambda: http.send(message))] = node, monotonic()
+        return _Attempt(node, exchange, now, expires)
 
-    def check(self, node: Node) -> None:
-        """Listings are costly, and a repeated write can leave a sibling, so they wait until the node is frozen."""
-        node.probe(CHECK_INTERVAL)
+    async def watch(self, first: _Attempt, due: float, task: Task) -> httpx.Response | CoterieError:
+        self.running[task] = first
+        while True:
+            due = min(due, *(attempt.expires for attempt in self.running.values()))
+            await self.io.wait(list(self.running), self.left(due - monotonic()))
+            due = monotonic() + CHECK_INTERVAL
+            for task, attempt in list(self.running.items()):
+                if task.done() or monotonic() >= attempt.expires or await self.check(attempt):
+                    result = self.finish(task)
+                    if isinstance(result, httpx.Response) or not self.running:
+                        return result
+
+    async def check(self, attempt: _Attempt) -> bool:
+        """Hedges a slow attempt, or returns True after withdrawing it.
+
+        Listings are costly, and a repeated write can leave a sibling, so they wait until the node is frozen.
+        """
+        if self.request.wait or monotonic() >= self.deadline:  # other requests may finish after the client is closed
+            self.require_open()
+        if not self.nodes.uses_probes or self.transport.is_closed:
+            return False
+        node = attempt.node
+        node.probe(PROBE_INTERVAL if self.request.wait else CHECK_INTERVAL)
         frozen = node.is_frozen()
-        if len(self.running) > 1 or not self.has_attempts_left() or not (self.is_key_read or frozen):
-            return
+        if len(self.running) > 1 or not (self.is_key_read or frozen) or not (other := self.alternative(node)):
+            return False
+        if frozen and attempt.exchange.withdraw():
+            return True
+        # A sick node must not overtake a healthy one, because its response may be stale.
+        if await self.may_resend(0) if frozen else (node.sick or not other.sick) and self.hedges.try_hedge():
+            self.tried.append(other)
+            hedge = self.prepare(other, monotonic() + self.transport.timeout)
+            self.running[self.io.spawn(partial(self.io.perform, hedge.exchange))] = hedge
+        return False
+
+    def alternative(self, node: Node) -> Node | None:
+        """Returns another node that can get the request now."""
         unusable = [node, *self.nodes.unidentified()]
         other = self.nodes.choose(self.turn, self.tried)
         if not other or other in unusable or other.is_down() or self.not_before.get(other, 0) > monotonic():
-            return
-        # A sick node must not overtake a healthy one, because its response may be stale.
-        if self.may_resend(0) if frozen else (node.sick or not other.sick) and self.state.hedges.try_hedge():
-            self.start(other)
+            return None
+        return other if self.has_attempts_left() else None
 
-    def finish(self, future: Future[httpx.Response]) -> httpx.Response | CoterieError:
-        node, started = self.running.pop(future)
-        try:
-            response = future.result(0)
-        except Exception as cause:
-            return self.on_failure(node, cause, not isinstance(cause, (httpx.ConnectError, httpx.ConnectTimeout)))
-        node.on_response(response)
+    def finish(self, task: Task) -> httpx.Response | CoterieError:
+        attempt = self.running.pop(task)
+        node, outcome = attempt.node, attempt.exchange.outcome
+        attempt.exchange.abort()
+        task.cancel()
+        if isinstance(outcome, Exception):
+            node.failed |= not self.has_ended
+            self.may_have_applied |= attempt.exchange.was_sent and not self.is_read
+            return self.on_failure(node, outcome)
         if self.is_key_read:
-            self.state.hedges.on_read(monotonic() - started)
+            self.hedges.on_read(monotonic() - attempt.started)
+        return self.on_response(node, outcome)
+
+    def on_response(self, node: Node, response: httpx.Response) -> httpx.Response | CoterieError:
+        node.on_response(response)
         status = response.status_code
-        if status <= 300:
+        if status <= 300 or (status == 304 and self.is_read) or is_absent(response):
             return response
         error = problem(response, self.is_read, self.may_have_applied or bool(self.running))
-        # A proxy's 404 does not mean that the key is missing. A response to HEAD has no problem document.
-        if (
-            self.is_key_read
-            and status == 404
-            and (error.code == "not-found" or "Coterie-Coordinator" in response.headers)
-        ):
-            return response
         if status >= 500 and self.nodes.uses_probes:
             node.probe(CHECK_INTERVAL)
         header = response.headers.get("Retry-After", "")
@@ -210,25 +312,30 @@ class _Call:
         if retry_after:
             self.not_before[node] = monotonic() + retry_after + self.pause()
         self.may_have_applied = error.may_have_applied
+        self.failures[node] = f"{node.url}: {error}"
         return error
 
-    def on_failure(self, node: Node, cause: BaseException, was_sent: bool) -> CoterieError:
-        node.failed = True
-        self.may_have_applied |= was_sent and not self.is_read
+    def on_failure(self, node: Node, cause: Exception) -> CoterieError:
         self.failures[node] = f"{node.url}: {str(cause) or type(cause).__name__}"
         error = UnavailableError("unreachable", "; ".join(self.failures.values()), 0, self.may_have_applied)
         error.__cause__ = cause
         return error
 
-    def may_resend(self, timeout: float | None) -> bool:
-        if isinstance(self.request.resend, bool):
-            return self.is_read or self.request.resend
-        if self.resend is None or (self.resend.done() and self.resend.exception()):
-            self.resend = in_background(self.request.resend)
-        try:
-            return self.resend.result(timeout)
-        except Exception:
-            return False
+    async def may_resend(self, patience: float) -> bool:
+        if self.resend is None:
+            if not self.resend_lookup or self.resend_lookup.done():
+                self.resend_lookup = self.io.spawn(self.look_up_resend)
+            await self.io.wait([self.resend_lookup], patience)
+        return bool(self.resend)
+
+    async def look_up_resend(self) -> None:
+        assert callable(self.request.resend)
+        with suppress(Exception):
+            self.resend = await self.request.resend()
+
+    def left(self, seconds: float) -> float:
+        """Shortens a wait to the call's deadline."""
+        return max(min(seconds, self.deadline - monotonic()), 0)
 
     def has_attempts_left(self) -> bool:
         return len(self.tried) < self.transport.attempts and monotonic() < self.retry_until

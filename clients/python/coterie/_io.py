@@ -1,0 +1,45 @@
+"""All that differs between the blocking client and the asyncio client."""
+
+from collections.abc import Callable, Collection, Coroutine
+from contextlib import AbstractAsyncContextManager
+from typing import Any, Protocol, TypeVar
+
+from ._connections import Exchange
+
+T = TypeVar("T")
+Work = Callable[[], Coroutine[Any, Any, T]]
+
+CHECK_INTERVAL = 0.25  # seconds
+
+
+class Task(Protocol):
+    def done(self) -> bool:
+        """Whether the task has ended."""
+
+    def cancel(self) -> object:
+        """Ends the task with `asyncio.CancelledError`, at the latest when it sleeps."""
+
+
+class IO(Protocol):
+    """Belongs to one process, and to one event loop if it has any."""
+
+    def spawn(self, work: Work[object]) -> Task:
+        """Runs `work` in the background, with a copy of the caller's context variables."""
+
+    async def sleep(self, seconds: float) -> None:
+        """Pauses the current task."""
+
+    async def wait(self, tasks: Collection[Any], seconds: float) -> None:
+        """Returns when one of this I/O's tasks has ended, or the time is up."""
+
+    def admit(self, url: str, seconds: float, give_up: Callable[[], bool]) -> AbstractAsyncContextManager[bool]:
+        """Waits until a node has room for another request, and yields whether it has."""
+
+    async def perform(self, exchange: Exchange) -> None:
+        """Sends the request, and sets its outcome."""
+
+    async def supervise(self, exchange: Exchange, due: float, watch: Callable[[Task], Coroutine[Any, Any, T]]) -> T:
+        """Performs the exchange as a task, and starts `watch` no later than the task's end or the time `due`."""
+
+    async def close(self) -> None:
+        """Closes the connections."""
