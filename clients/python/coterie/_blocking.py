@@ -127,14 +127,14 @@ class _BlockingIO:
     def admit(self, url: str, seconds: float, give_up: Callable[[], bool]) -> AbstractAsyncContextManager[bool]:
         return nullcontext(True)  # the calling threads limit the connections
 
-    async def perform(self, exchange: Exchange, may_connect: bool = True) -> None:
+    async def perform(self, exchange: Exchange, on_caller: bool = False) -> None:
         connection = self._pool.take(exchange.address)
 
         def on_event(name: str, details: dict[str, Any]) -> None:
             connection.on_event(name, details)
             if name.endswith("send_request_headers.started"):
                 exchange.begin(connection.stream.get_extra_info("socket"))
-            elif name.endswith("connect_tcp.started") and not may_connect:
+            elif name.endswith("connect_tcp.started") and on_caller:
                 raise _MustConnect
 
         request = exchange.request
@@ -143,7 +143,9 @@ class _BlockingIO:
             response = connection.transport.handle_request(request)
             response.read()
             response.request, exchange.outcome = request, response
-        except (httpx.HTTPError, OSError) as error:
+        except Exception as error:
+            if on_caller and not isinstance(error, httpx.HTTPError):
+                raise  # also what a signal handler has raised
             exchange.outcome = error
         finally:
             for surplus in self._pool.put_back(connection, exchange):
@@ -163,7 +165,7 @@ class _BlockingIO:
 
         self._timer.add(on_slow, due)
         try:
-            await self.perform(exchange, may_connect=False)
+            await self.perform(exchange, on_caller=True)
             task.set_result(None)
         except _MustConnect:
             task.start(lambda: self.perform(exchange))

@@ -18,6 +18,7 @@ class CoterieError(Exception):
         self.detail = detail
         self.status = status
         self.may_have_applied = may_have_applied
+        self.problem: dict[str, Any] = {}  # the fields of the node's problem document
 
     def __str__(self) -> str:
         return f"{self.code}: {self.detail}"
@@ -82,4 +83,6 @@ def problem(response: httpx.Response, is_read: bool, earlier_may_have_applied: b
     unknown = unknown or (earlier_may_have_applied and status != 412)
     kind = _BY_STATUS.get(status, CoterieError)
     detail = fields.get("detail", "the response is not a Coterie problem document")
-    return kind(code, detail, status, unknown and not is_read)
+    error = kind(code, detail, status, unknown and not is_read)
+    error.problem = fields
+    return error

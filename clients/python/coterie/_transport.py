@@ -3,7 +3,7 @@
 import re
 import ssl
 from abc import ABC, abstractmethod
-from asyncio import AbstractEventLoop
+from asyncio import AbstractEventLoop, CancelledError
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass
@@ -40,9 +40,9 @@ class Request:
     resend: bool | Callable[[], Awaitable[bool]] = False
     on_resend: tuple[Callable[[], None], ...] = ()
     deadline: float | None = None  # the monotonic time that ends all attempts
-    wait: float = 0  # how long the node may hold a long poll
+    timeout: float | None = None  # of one attempt, instead of the client's
+    wait: float | None = None  # how long the node may hold a long poll; any number, even 0, skips the queue
     read_only: bool = False  # a POST that only reads
-    urgent: bool = False  # never waits behind other requests
 
 
 @dataclass(frozen=True)
@@ -78,10 +78,14 @@ class Transport(ABC):
         self._states: dict[tuple[int, AbstractEventLoop | None], _State] = {}
 
     async def send(self, request: Request) -> httpx.Response:
-        """Returns a successful response, a 304, or a 404 that says that the key or the lock is absent."""
+        """Returns a successful response, or a read's 304, or its 404 for an absent key."""
         call = _Call(self, request)
         try:
             return await call.run()
+        except CancelledError as cancellation:
+            if call.is_uncertain():
+                cancellation.add_note("the write may have been applied")
+            raise
         finally:
             call.end()
 
@@ -139,6 +143,7 @@ class _Call:
         self.request = request
         self.is_read = request.read_only or request.method in ("GET", "HEAD")
         self.is_key_read = self.is_read and not request.wait and bool(_KEY.match(request.target))
+        self.timeout = request.timeout or transport.timeout
         self.deadline = inf if request.deadline is None else request.deadline
         self.turn = next(transport.turns)
         self.retry_until = monotonic() + MAX_RETRY_WINDOW
@@ -192,7 +197,7 @@ class _Call:
         A probe, the queue and connecting each get half of the remaining time, so that the node has time to respond.
         """
         self.require_open()
-        expires = monotonic() + self.transport.timeout
+        expires = monotonic() + self.timeout
         node, probe_failure = await self.choose(expires)
         self.tried.append(node)
         if probe_failure:
@@ -202,7 +207,7 @@ class _Call:
             expires += pause
         patience = self.left((expires - monotonic()) / 2)
         queue = self.io.admit(node.url, patience, lambda: node.is_down() and bool(self.alternative(node)))
-        async with nullcontext(True) if self.request.urgent or self.request.wait else queue as admitted:
+        async with queue if self.request.wait is None else nullcontext(True) as admitted:
             self.require_open()
             if not admitted:
                 return self.on_failure(node, TimeoutError("all connections to the node are busy"))
@@ -229,7 +234,7 @@ class _Call:
     def prepare(self, node: Node, expires: float) -> _Attempt:
         request, now = self.request, monotonic()
         connect_timeout = max(expires - now, 0) / 2
-        expires += request.wait + len(request.body) / MIN_UPLOAD_BYTES_PER_SECOND
+        expires += (request.wait or 0) + len(request.body) / MIN_UPLOAD_BYTES_PER_SECOND
         headers = self.transport.headers | _lower_case(request.headers)
         message = httpx.Request(request.method, node.url + request.target, headers=headers, content=request.body)
         exchange = Exchange(message, connect_timeout, max(expires - now, 0))
@@ -272,7 +277,7 @@ class _Call:
         # A sick node must not overtake a healthy one, because its response may be stale.
         if await self.may_resend(0) if frozen else (node.sick or not other.sick) and self.hedges.try_hedge():
             self.tried.append(other)
-            hedge = self.prepare(other, monotonic() + self.transport.timeout)
+            hedge = self.prepare(other, monotonic() + self.timeout)
             self.running[self.io.spawn(partial(self.io.perform, hedge.exchange))] = hedge
         return False
 
@@ -300,7 +305,7 @@ class _Call:
     def on_response(self, node: Node, response: httpx.Response) -> httpx.Response | CoterieError:
         node.on_response(response)
         status = response.status_code
-        if status <= 300 or (status == 304 and self.is_read) or is_absent(response):
+        if status <= 300 or (self.is_read and (status == 304 or is_absent(response))):
             return response
         error = problem(response, self.is_read, self.may_have_applied or bool(self.running))
         if status >= 500 and self.nodes.uses_probes:

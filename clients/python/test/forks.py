@@ -9,6 +9,7 @@ from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import ExitStack
 from functools import partial
+from typing import Any
 from unittest import TestCase
 
 from coterie import Coterie, CoterieError, MapValue, Options
@@ -57,15 +58,19 @@ def each_process_gets_its_own_responses(client: Coterie) -> None:
     join(start(lambda: test.assertRaisesRegex(CoterieError, "closed", maps.get, "k")))
 
 
+def idle_socket(client: Any) -> Any:
+    [[connection]] = client._transport.state().io._pool._idle.values()
+    return connection.stream.get_extra_info("socket")
+
+
 def the_parents_connection_survives(client: Coterie) -> None:
     read = partial(client.maps("forks").get, "k")
     read()
-    socket = client._transport.state().connections._idle[0].socket
-    assert socket
+    socket = idle_socket(client)
 
     def work() -> None:
         read()
-        test.assertIsNot(client._transport.state().connections._idle[0].socket, socket)
+        test.assertIsNot(idle_socket(client), socket)
         client.close()
 
     join(start(work))
@@ -75,9 +80,10 @@ def the_parents_connection_survives(client: Coterie) -> None:
 
 
 def a_child_ignores_held_locks_and_pending_probes(client: Coterie) -> None:
-    state = client._transport.state()
+    state: Any = client._transport.state()
     with ExitStack() as held:
-        held.enter_context(state.connections._lock)
+        held.enter_context(state.io._pool._lock)
+        held.enter_context(state.io._timer._changed)
         held.enter_context(state.hedges._lock)
         for node in state.nodes._nodes:
             held.enter_context(node._lock)
