@@ -1,0 +1,236 @@
+"""Tests both kinds of I/O against mock nodes in this process."""
+
+import asyncio
+import signal
+import socket
+import ssl
+import subprocess
+import sys
+from collections.abc import Callable
+from contextlib import suppress
+from contextvars import ContextVar
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from queue import Queue
+from threading import Semaphore, Thread, get_ident
+from time import monotonic
+from typing import Any
+from unittest import IsolatedAsyncioTestCase, main
+from unittest.mock import patch
+
+import httpx
+
+from coterie import CoterieError
+from coterie._asyncio import AsyncTransport
+from coterie._blocking import BlockingTransport, run
+from coterie._connections import MAX_IDLE_PER_NODE
+from coterie._transport import Request, Transport
+
+TIMEOUT = 600  # longer than the alarm, so no test can pass by waiting for it
+TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+CALLER = ContextVar("caller", default="")
+
+
+class MockNode(ThreadingHTTPServer):
+    """Holds the requests whose path ends with `holds`, until the client hangs up."""
+
+    request_queue_size = 2 * MAX_IDLE_PER_NODE
+
+    def __init__(self, holds: str = "/held") -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.url = f"http://127.0.0.1:{self.server_port}"
+        self.holds = holds
+        self.held, self.hung_up = Semaphore(0), Semaphore(0)
+        Thread(target=self.serve_forever, daemon=True).start()
+
+
+class Handler(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    server: MockNode
+
+    def do_GET(self) -> None:
+        if self.path.endswith(self.server.holds):
+            self.server.held.release()
+            with suppress(OSError):
+                self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf")
+                self.rfile.read()
+            self.server.hung_up.release()
+        else:
+            self.wfile.write(b"HTTP/1.1 204 No Content\r\n\r\n")
+
+    do_POST = do_GET
+
+
+def request(method: str, key: str = "k", **options: Any) -> Request:
+    return Request(method, "/v1/kv/b/" + key, {}, **options)
+
+
+class Shared:
+    """Hides the base class from the test runner."""
+
+    class Rules(IsolatedAsyncioTestCase):
+        kind: Callable[..., Transport]
+
+        def connect(self, *urls: str) -> None:
+            asyncio.get_running_loop().set_debug(False)
+            self.transport = self.kind(urls, TLS, {}, TIMEOUT, 5, None, False)
+            self.send = self.transport.send
+            self.addAsyncCleanup(self.transport.close)
+
+        async def warm_up(self, *nodes: MockNode) -> None:
+            """Opens a connection to each node. The first is then the first choice."""
+            self.connect(*(node.url for node in nodes))
+            state = self.transport.state()
+            for node in state.nodes._nodes:
+                await state.io.wait([node.probe()], TIMEOUT)
+            self.enterContext(patch.object(self.transport, "turns", iter(int, None)))
+
+        async def fails(self, sent: Request, code: str, may_have_applied: bool) -> None:
+            with self.assertRaises(CoterieError) as caught:
+                await self.send(sent)
+            self.assertEqual((caught.exception.code, caught.exception.may_have_applied), (code, may_have_applied))
+
+        async def test_a_response_that_stops_halfway_is_hedged_and_aborted(self) -> None:
+            await self.warm_up(slow := MockNode("/k"), fast := MockNode())
+            self.assertEqual((await self.send(request("GET"))).url.port, fast.server_port)
+            await asyncio.to_thread(slow.hung_up.acquire)
+
+        async def test_a_deadline_ends_a_call_and_tells_whether_it_was_sent(self) -> None:
+            await self.warm_up(MockNode())
+            await self.fails(request("POST", deadline=monotonic()), "timeout", False)
+            await self.fails(request("POST", "held", deadline=monotonic() + 0.5), "timeout", True)
+
+        async def test_a_deadline_ends_a_probe_and_a_handshake(self) -> None:
+            silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+            for nodes in 1, 2:
+                self.connect(*[f"https://127.0.0.1:{silent.getsockname()[1]}"] * nodes)
+                await self.fails(request("POST", deadline=monotonic() + 0.05), "timeout", False)
+
+        async def test_a_write_that_cannot_connect_goes_to_the_next_node(self) -> None:
+            silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+            await self.warm_up(MockNode(), other := MockNode())
+            self.transport.state().nodes._nodes[0].url = f"https://127.0.0.1:{silent.getsockname()[1]}"
+            self.assertEqual((await self.send(request("POST"))).url.port, other.server_port)
+
+        async def test_a_long_poll_is_not_hedged_and_outlasts_the_timeout(self) -> None:
+            await self.warm_up(MockNode("/k"), MockNode())
+            await self.fails(request("GET", wait=TIMEOUT, timeout=0.1, deadline=monotonic() + 0.3), "timeout", False)
+
+        async def test_closing_ends_a_long_poll(self) -> None:
+            await self.warm_up(node := MockNode())
+
+            async def close() -> None:
+                while not node.held.acquire(blocking=False):
+                    await self.transport.sleep(0)
+                await self.transport.close()
+
+            self.transport.spawn(close)
+            await self.fails(request("GET", "held", wait=TIMEOUT), "closed", False)
+
+        async def test_a_task_keeps_the_context_and_can_be_cancelled(self) -> None:
+            await self.warm_up(MockNode())
+            seen: Queue[str] = Queue()
+
+            async def work() -> None:
+                seen.put(CALLER.get())
+                await self.transport.sleep(TIMEOUT)
+
+            CALLER.set("ann")
+            task = self.transport.spawn(work)
+            self.assertEqual(await asyncio.to_thread(seen.get), "ann")
+            task.cancel()
+            await self.transport.state().io.wait([task], TIMEOUT)
+
+        async def test_a_body_does_not_wait_for_an_acknowledgement(self) -> None:
+            await self.warm_up(MockNode())
+            stream = (await self.send(request("POST"))).extensions["network_stream"]
+            self.assertTrue(stream.get_extra_info("socket").getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY))
+
+
+class Blocking(Shared.Rules):
+    kind = BlockingTransport
+
+    async def test_a_request_runs_on_the_calling_thread_and_its_hedge_in_the_same_context(self) -> None:
+        await self.warm_up(MockNode("/k"), MockNode())
+        handle, caller, seen = httpx.HTTPTransport.handle_request, get_ident(), set()
+
+        def record(transport: httpx.HTTPTransport, message: httpx.Request) -> httpx.Response:
+            if message.url.path.endswith("/k"):
+                seen.add((get_ident() == caller, CALLER.get()))
+            return handle(transport, message)
+
+        CALLER.set("ann")
+        with patch.object(httpx.HTTPTransport, "handle_request", record):
+            run(self.send(request("GET")))
+        self.assertEqual(seen, {(True, "ann"), (False, "ann")})
+
+    async def test_a_request_that_is_not_slow_starts_no_thread(self) -> None:
+        await self.warm_up(MockNode())
+        run(self.send(request("GET")))
+        with patch("coterie._nodes.HedgeBudget.delay", return_value=TIMEOUT), patch("coterie._blocking.Thread", None):
+            run(self.send(request("GET")))
+
+    async def test_a_connection_that_was_closed_while_idle_is_replaced(self) -> None:
+        await self.warm_up(MockNode())
+        self.transport.attempts = 1
+        run(self.send(request("GET"))).extensions["network_stream"].get_extra_info("socket").shutdown(socket.SHUT_RD)
+        run(self.send(request("POST")))
+
+    async def test_the_exception_of_a_signal_handler_reaches_the_caller(self) -> None:
+        await self.warm_up(node := MockNode())
+        caller = get_ident()
+
+        def interrupt() -> None:
+            node.held.acquire()
+            signal.pthread_kill(caller, signal.SIGUSR1)
+
+        signal.signal(signal.SIGUSR1, lambda *_: 1 / 0)
+        Thread(target=interrupt).start()
+        self.assertRaises(ZeroDivisionError, run, self.send(request("GET", "held", timeout=10)))
+        node.hung_up.acquire()
+
+    def test_a_task_does_not_delay_the_exit(self) -> None:
+        program = f"import coterie; t = coterie.Coterie('{MockNode().url}')._transport; t.spawn(lambda: t.sleep(600))"
+        subprocess.run([sys.executable, "-c", program], check=True, timeout=60)
+
+
+class Asyncio(Shared.Rules):
+    kind = AsyncTransport
+
+    async def occupy(self, node: MockNode) -> list[asyncio.Task[httpx.Response]]:
+        writes = [asyncio.create_task(self.send(request("POST", "held"))) for _ in range(MAX_IDLE_PER_NODE)]
+        await asyncio.to_thread(lambda: [node.held.acquire() for _ in writes])
+        return writes
+
+    async def test_only_ordinary_requests_queue_and_cancelling_frees_their_connections(self) -> None:
+        await self.warm_up(node := MockNode())
+        writes = await self.occupy(node)
+        await self.fails(request("POST", deadline=monotonic() + 0.05), "timeout", False)
+        await self.send(request("POST", wait=0))
+        for write in writes:
+            write.cancel()
+            with self.assertRaises(asyncio.CancelledError) as caught:
+                await write
+            self.assertEqual(caught.exception.__notes__, ["the write may have been applied"])
+        await asyncio.to_thread(lambda: [node.hung_up.acquire() for _ in writes])
+        await self.send(request("POST"))
+        await self.transport.close()
+        self.assertEqual(asyncio.all_tasks(), {asyncio.current_task()})
+
+    async def test_a_burst_leaves_the_queue_of_a_frozen_node(self) -> None:
+        await self.warm_up(frozen := MockNode(), other := MockNode())
+        frozen.holds = ""
+        writes = [asyncio.create_task(self.send(request("POST"))) for _ in range(3 * MAX_IDLE_PER_NODE)]
+        responses = await asyncio.gather(*writes[MAX_IDLE_PER_NODE:])
+        self.assertEqual({response.url.port for response in responses}, {other.server_port})
+        for write in writes:
+            write.cancel()
+
+    def test_a_client_is_older_than_its_event_loops(self) -> None:
+        transport = AsyncTransport([MockNode().url], TLS, {}, TIMEOUT, 1, None, False)
+        for _ in range(2):
+            asyncio.run(transport.send(request("POST")))
+        self.assertEqual(len(transport._states), 1)
+
+
+signal.alarm(180)  # ends a deadlock
+main()
