@@ -1,29 +1,51 @@
-"""The client for Coterie, a replicated key-value store. Start with `Coterie`."""
+"""The client for Coterie, a replicated key-value store. Start with `Coterie` or `AsyncCoterie`."""
 
-from ._buckets import Bucket, Expiry, MapBucket, StrongBucket
-from ._client import Coterie, Options
+from ._arguments import Duration, Expiry
+from ._batch_sender import BatchResult
+from ._batches import AsyncBatch, Batch
+from ._blocking_buckets import Bucket, MapBucket, StrongBucket
+from ._blocking_client import Coterie
+from ._buckets import AsyncBucket, AsyncStrongBucket, StrongKey
+from ._client import AsyncCoterie, Options
 from ._errors import AccessError, ConflictError, CoterieError, DecodeError, PreconditionFailedError, UnavailableError
-from ._values import BYTES, JSON, TEXT, Codec, KeyPage, MapValue, Tracked, Versioned
+from ._json import ExactNumber
+from ._locks import Lock
+from ._maps import AsyncMapBucket
+from ._transactions import Transaction
+from ._values import BYTES, JSON, TEXT, ChangePage, Codec, KeyPage, MapValue, Tracked, Versioned
 
 __all__ = [
     "BYTES",
     "JSON",
     "TEXT",
     "AccessError",
+    "AsyncBatch",
+    "AsyncBucket",
+    "AsyncCoterie",
+    "AsyncMapBucket",
+    "AsyncStrongBucket",
+    "Batch",
+    "BatchResult",
     "Bucket",
+    "ChangePage",
     "Codec",
     "ConflictError",
     "Coterie",
     "CoterieError",
     "DecodeError",
+    "Duration",
+    "ExactNumber",
     "Expiry",
     "KeyPage",
+    "Lock",
     "MapBucket",
     "MapValue",
     "Options",
     "PreconditionFailedError",
     "StrongBucket",
+    "StrongKey",
     "Tracked",
+    "Transaction",
     "UnavailableError",
     "Versioned",
 ]

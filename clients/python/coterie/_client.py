@@ -1,15 +1,27 @@
-"""The entry point and its settings."""
+"""The asyncio client, whose coroutines the blocking client runs too."""
 
 import re
 import ssl
-from collections.abc import Callable
-from dataclasses import dataclass
-from typing import Literal, TypeVar
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
+from contextlib import asynccontextmanager
+from copy import copy
+from dataclasses import dataclass, replace
+from datetime import timedelta
+from typing import Any, Literal, Self, TypeVar, overload
 
-from ._buckets import Bucket, MapBucket, StrongBucket
-from ._nodes import Node, NodeSelector
+import httpx
+
+from ._arguments import Duration, bucket_name, duration, escape, list_of, require, seconds, valid_headers
+from ._asyncio import AsyncTransport
+from ._batches import AsyncBatch
+from ._buckets import AsyncBucket, AsyncStrongBucket, StrongKey, read_snapshot
+from ._documents import parse
+from ._locks import Lock, OnLoss
+from ._maps import AsyncMapBucket
+from ._sender import CONSISTENCY, FENCE, JSON_BODY, Sender
+from ._transactions import Transaction, transact
 from ._transport import Transport
-from ._values import JSON, Codec
+from ._values import JSON, Codec, Versioned
 
 T = TypeVar("T")
 Replicas = int | Literal["one", "quorum", "all"]
@@ -34,12 +46,10 @@ class Options:
         return {f"Coterie-{name}": str(value) for name, value in values.items() if value is not None}
 
 
-class Coterie:
-    """A client for the nodes at `urls`. Create one, share it among threads and forks, and close it at the end.
+class AsyncCoterie:
+    """`Coterie` for asyncio, with the same settings. Create one, share it among tasks, and close it at the end."""
 
-    A request has up to `attempts` attempts of `timeout` seconds each. The client stays in `region`, which defaults to
-    that of the first ready node.
-    """
+    _transport_type: type[Transport] = AsyncTransport
 
     def __init__(
         self,
@@ -50,44 +60,173 @@ class Coterie:
         attempts: int = 5,
         region: str | None = None,
         fail_over_to_other_regions: bool = False,
+        headers: Mapping[str, str] | None = None,
     ) -> None:
         if not urls:
             raise ValueError("at least one URL is required")
         for url in urls:
+            require("the URL", url, str, "a str; pass a list as *urls, and settings by name")
             if not re.fullmatch(r"https?://[^\s,?#@/]+(/[^\s,?#]*)?", url):
                 raise ValueError(f"the URL is {url!r}, but must look like http://HOST:PORT or https://HOST:PORT")
-        if not (timeout > 0 and attempts >= 1):
+        require("timeout", timeout, (int, float), "a number of seconds")
+        if not (timeout > 0 and require("attempts", attempts, int, "an int") >= 1):
             raise ValueError(f"timeout is {timeout} and attempts is {attempts}, but both must be positive")
-        if token and not re.fullmatch("[!-~]+", token := token.strip()):
+        if token and not (isinstance(token, str) and re.fullmatch("[!-~]+", token := token.strip())):
             raise ValueError("the access token must consist of visible ASCII characters")
-        self._transport = Transport(
-            tls or ssl.create_default_context(),
-            lambda http: NodeSelector([Node(url, http) for url in urls], region, fail_over_to_other_regions),
+        self._transport = self._transport_type(
+            urls,
+            require("tls", tls or ssl.create_default_context(), ssl.SSLContext, "an ssl.SSLContext"),
             {"Authorization": f"Bearer {token}"} if token else {},
             timeout,
             attempts,
+            require("region", region, str | None, "a str"),
+            fail_over_to_other_regions,
         )
+        self._sender = Sender(self._transport, valid_headers(headers))
+
+    def with_headers(self, headers: Mapping[str, str]) -> Self:
+        """Returns a view whose requests also have these headers. It shares this client's connections."""
+        view = copy(self)
+        view._sender = self._sender.with_headers(valid_headers(headers))
+        return view
 
     def bucket(
         self, name: str, merge: Callable[[T, T], T], *, codec: Codec[T] = JSON, options: Options = Options()
-    ) -> Bucket[T]:
+    ) -> AsyncBucket[T]:
         """Ordinary keys. `merge` combines two siblings, with the same result in any order and when repeated."""
-        return Bucket(self._transport, name, options._headers(), options.resend, codec, merge)
+        return AsyncBucket(self._ordinary(options), name, codec, merge)
 
-    def maps(self, name: str, *, options: Options = Options()) -> MapBucket:
+    def maps(self, name: str, *, options: Options = Options()) -> AsyncMapBucket:
         """Maps, which need no merge function."""
-        return MapBucket(self._transport, name, options._headers(), options.resend)
+        return AsyncMapBucket(self._ordinary(options), name)
 
-    def strong_bucket(self, name: str, *, codec: Codec[T] = JSON) -> StrongBucket[T]:
+    def strong_bucket(self, name: str, *, codec: Codec[T] = JSON) -> AsyncStrongBucket[T]:
         """Strong keys, with compare-and-set."""
-        return StrongBucket(self._transport, name, {}, True, codec)
+        return AsyncStrongBucket(self._strong(), name, codec)
 
-    def close(self) -> None:
+    def batch(self) -> AsyncBatch:
+        """Begins a batch of requests for ordinary keys and maps."""
+        return AsyncBatch(self._sender)
+
+    @overload
+    async def transact(
+        self,
+        keys: Iterable[StrongKey[Any]],
+        body: Callable[[Transaction], Awaitable[T]],
+        *,
+        timeout: Duration | None = None,
+    ) -> T:
+        ...
+
+    @overload
+    async def transact(
+        self, keys: Iterable[StrongKey[Any]], body: Callable[[Transaction], T], *, timeout: Duration | None = None
+    ) -> T:
+        ...
+
+    async def transact(
+        self, keys: Iterable[StrongKey[Any]], body: Callable[[Transaction], Any], *, timeout: Duration | None = None
+    ) -> Any:
+        """Runs `body` on a snapshot of up to 128 keys, commits its writes atomically, and returns its result.
+
+        After a conflict, `body` runs again, so it must have no side effects. If it raises, nothing is written.
+        """
+        return await transact(self._strong().within(timeout), list_of("keys", keys, StrongKey), body)
+
+    async def snapshot(
+        self, keys: Iterable[StrongKey[Any]], *, timeout: Duration | None = None
+    ) -> list[Versioned[Any]]:
+        """Reads up to 128 strong keys of any buckets at one instant."""
+        named = list_of("keys", keys, StrongKey)
+        entries = await read_snapshot(self._strong().within(timeout), named)
+        return [key._source._entry(entries[key]) for key in named]
+
+    @asynccontextmanager
+    async def lock(
+        self,
+        name: str,
+        *,
+        ttl: Duration = 10,
+        wait: Duration = 0,
+        owner: str | None = None,
+        on_loss: OnLoss | None = None,
+        timeout: Duration | None = None,
+    ) -> AsyncIterator[Lock["AsyncCoterie"]]:
+        """Holds and renews a lock during a block. If it was lost, the end of the block raises a `CoterieError`."""
+        lock = Lock(self._plain(), self.with_headers, name, ttl, on_loss)
+        await lock._acquire(owner, wait, timeout)
+        try:
+            yield lock
+        finally:
+            failure = await lock._release()
+        if failure:
+            raise failure
+
+    async def properties(self, bucket: str, *, timeout: Duration | None = None) -> dict[str, Any]:
+        """Returns a bucket's properties."""
+        return parse((await self._plain().within(timeout).send("GET", _properties_path(bucket))).content, "n")
+
+    async def update_properties(
+        self, bucket: str, changes: Mapping[str, Any], *, timeout: Duration | None = None
+    ) -> dict[str, Any]:
+        """Changes the named properties, and returns all of them. None restores a default."""
+        fields = {
+            name: duration(value.total_seconds()) if isinstance(value, timedelta) else value
+            for name, value in require("changes", changes, Mapping, "a dict of properties").items()
+        }
+        response = (
+            await self._plain().within(timeout).send("PATCH", _properties_path(bucket), JSON_BODY, JSON.encode(fields))
+        )
+        return parse(response.content, "n", True)
+
+    async def delete_properties(self, bucket: str, *, timeout: Duration | None = None) -> None:
+        """Restores a bucket's default properties. Its keys stay."""
+        await self._plain().within(timeout).send("DELETE", _properties_path(bucket))
+
+    async def send(
+        self,
+        method: str,
+        target: str,
+        body: bytes = b"",
+        *,
+        headers: Mapping[str, str] | None = None,
+        resend: bool = False,
+        wait: Duration | None = None,
+        timeout: Duration | None = None,
+    ) -> httpx.Response:
+        """Sends any request of the HTTP API. A problem raises its error, except the 404 for a missing key.
+
+        With `resend`, a write is repeated after an unknown outcome. `wait` is how long the node may hold the request.
+        """
+        if not re.fullmatch("[A-Za-z]+", require("method", method, str, "a str")):
+            raise ValueError(f"method is {method!r}, but must be an HTTP method such as GET")
+        if not re.fullmatch('/[!"$-~]*', require("target", target, str, "a str")):
+            raise ValueError(f"target is {target!r}, but must be a percent-encoded path such as /v1/cluster")
+        require("body", body, bytes, "bytes, such as JSON.encode(value)")
+        held = None if wait is None else seconds("wait", wait)
+        sender = self._sender.within(timeout)
+        return await sender.send(method.upper(), target, valid_headers(headers), body, bool(resend), wait=held)
+
+    async def close(self) -> None:
         """Closes this process's connections. Further requests fail with the code `closed`."""
-        self._transport.close()
+        await self._transport.close()
 
-    def __enter__(self) -> "Coterie":
+    async def __aenter__(self) -> Self:
         return self
 
-    def __exit__(self, *exception: object) -> None:
-        self.close()
+    async def __aexit__(self, *exception: object) -> None:
+        await self.close()
+
+    def _ordinary(self, options: Options) -> Sender:
+        require("options", options, Options, "an Options")
+        return replace(self._sender.with_headers(options._headers()), may_resend=options.resend)
+
+    def _strong(self) -> Sender:
+        return self._sender.without(*CONSISTENCY)
+
+    def _plain(self) -> Sender:
+        return self._strong().without(FENCE)
+
+
+def _properties_path(bucket: str) -> str:
+    return "/v1/buckets/" + escape(bucket_name(bucket))

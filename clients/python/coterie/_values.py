@@ -1,14 +1,11 @@
-"""Values, codecs, and the siblings in a response."""
+"""Codecs and results."""
 
-import json
-import re
-from base64 import b64decode
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any, Generic, NamedTuple, TypeVar
+from typing import Any, Generic, TypeVar
 
-import httpx
+from . import _json
 
 T = TypeVar("T")
 
@@ -22,11 +19,7 @@ class Codec(Generic[T]):
     decode: Callable[[bytes], T]
 
 
-JSON: Codec[Any] = Codec(
-    "application/json",
-    lambda value: json.dumps(value, allow_nan=False, ensure_ascii=False, separators=(",", ":")).encode(),
-    json.loads,
-)
+JSON: Codec[Any] = Codec("application/json", _json.encode, _json.decode)
 TEXT: Codec[str] = Codec("text/plain; charset=utf-8", str.encode, bytes.decode)
 BYTES: Codec[bytes] = Codec("application/octet-stream", lambda value: memoryview(value).tobytes(), bytes)
 
@@ -69,46 +62,24 @@ class KeyPage:
     missing_regions: list[str]
 
 
-class Sibling(NamedTuple):
-    body: bytes
-    is_map: bool
-    expires_at: str | None
+@dataclass(frozen=True)
+class ChangePage(Generic[T]):
+    """Process `events`, and then store `cursor`. The event of a deleted key has no value."""
+
+    events: list[Versioned[T]]
+    cursor: str
+    caught_up: bool
 
 
-MAP_TYPE = "application/vnd.coterie.map+json"
+class Undecodable(Versioned[T]):
+    """An entry whose `value` raises an error. The entry can still be replaced or deleted."""
 
+    def __init__(self, key: str, version: str | None, error: Exception) -> None:
+        vars(self).update(key=key, version=version, _error=error)
 
-def siblings(response: httpx.Response) -> Iterator[Sibling]:
-    """The values of a read. Only concurrent deletes are left out."""
-    if response.status_code == 404:
-        return
-    if response.status_code != 300:
-        yield Sibling(
-            response.content, response.headers.get("Content-Type") == MAP_TYPE, response.headers.get("Coterie-Expires")
-        )
-        return
-    document = response.content.decode()
-    embedded = _embedded_json(document)
-    for entry in json.loads(document)["siblings"]:
-        if entry.get("deleted"):
-            continue
-        if "json" in entry:
-            body = next(embedded).encode()
-        elif "text" in entry:
-            charset = re.search(r'(?i);\s*charset\s*=\s*"?([^;"\s]+)', entry["contentType"])
-            body = entry["text"].encode(charset[1] if charset else "utf-8")
-        else:
-            body = b64decode(entry["base64"])
-        yield Sibling(body, entry["contentType"] == MAP_TYPE and not entry.get("plain"), entry.get("expiresAt"))
+    @property
+    def value(self) -> T:  # type: ignore[override]  # the field is read-only too
+        raise vars(self)["_error"]
 
-
-def _embedded_json(document: str) -> Iterator[str]:
-    """The text of each sibling's `json` field. Parsing and encoding it again could change its numbers."""
-    depth = start = 0
-    for token in re.finditer(r'"[^"\\]*(?:\\.[^"\\]*)*":?|[][{},]', document):
-        if depth == 3 and token[0] == '"json":':
-            start = token.end()
-        elif depth == 3 and start and token[0] in ",}":
-            yield document[start : token.start()]
-            start = 0
-        depth += (token[0] in "[{") - (token[0] in "]}")
+    def __repr__(self) -> str:
+        return f"Undecodable(key={self.key!r}, version={self.version!r})"

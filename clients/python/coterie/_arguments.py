@@ -1,0 +1,107 @@
+"""Checks arguments, and converts them to the forms of the HTTP API."""
+
+import re
+import reprlib
+from collections.abc import Iterable, Mapping
+from datetime import datetime, timedelta
+from math import inf
+from typing import Any, Literal, TypeVar
+from urllib.parse import quote, unquote
+
+T = TypeVar("T")
+
+Expiry = timedelta | datetime | Literal["never"]
+"""A time to live, a time with a zone, or "never", which overrides the bucket's `ttl`."""
+
+Duration = float | timedelta
+"""Seconds, or a timedelta."""
+
+
+def require(name: str, value: T, kind: Any, expected: str) -> T:
+    if not isinstance(value, kind):
+        raise TypeError(f"{name} is {reprlib.repr(value)} ({type(value).__name__}), but must be {expected}")
+    return value
+
+
+def list_of(name: str, values: Iterable[T], kind: type) -> list[T]:
+    if isinstance(values, (str, bytes)) or not isinstance(values, Iterable):
+        require(name, values, list, f"a list of {kind.__name__}")
+    return [require(f"an item of {name}", value, kind, f"a {kind.__name__}") for value in values]
+
+
+def positive(name: str, value: int) -> int:
+    if require(name, value, int, "an int") < 1:
+        raise ValueError(f"{name} is {value}, but must be at least 1")
+    return value
+
+
+def seconds(name: str, value: Duration) -> float:
+    require(name, value, (int, float, timedelta), "seconds or a timedelta")
+    time = value.total_seconds() if isinstance(value, timedelta) else value
+    if not 0 <= time < inf:
+        raise ValueError(f"{name} is {value}, but must be finite and at least 0")
+    return time
+
+
+def duration(time: float) -> str:
+    return f"{round(time * 1000)}ms"
+
+
+def bucket_name(name: str) -> str:
+    if not re.fullmatch("[A-Za-z0-9._-]+@?", require("the bucket name", name, str, "a str")):
+        raise ValueError(f"the bucket name is {name!r}, but must consist of A-Z a-z 0-9 . _ -")
+    return name
+
+
+def valid_key(key: str) -> str:
+    if not require("the key", key, str, "a str"):
+        raise ValueError("the key is empty")
+    return key
+
+
+def valid_headers(headers: Mapping[str, str] | None) -> dict[str, str]:
+    """Names are in title case, as everywhere in this package, so that merging cannot repeat a header."""
+    checked = {}
+    for name, value in require("headers", headers or {}, Mapping, "a dict").items():
+        if not re.fullmatch(r"[\w!#$%&'*+.^`|~-]+", require("a header's name", name, str, "a str"), re.ASCII):
+            raise ValueError(f"{name!r} is not a header name")
+        if not (isinstance(value, str) and re.fullmatch("[\t -~]*", value)):
+            raise ValueError(f"the header {name} must be a str of printable ASCII characters")
+        checked[name.title()] = value.strip()
+    return checked
+
+
+def escape(text: str) -> str:
+    # httpx would resolve the path segments "." and "..".
+    return quote(text, safe="", errors="surrogateescape").replace(".", "%2E")
+
+
+def listed(name: str, key: str) -> str:
+    """A key as documents and query parameters spell it."""
+    return re.sub("[%\udc80-\udcff]", lambda match: escape(match[0]), require(name, key, str, "a str"))
+
+
+def unlisted(key: str) -> str:
+    return unquote(key, errors="surrogateescape")
+
+
+def query(parameters: Mapping[str, object]) -> str:
+    given = (f"{name}={escape(str(value))}" for name, value in parameters.items() if value not in (None, ""))
+    return "?" + "&".join(given)
+
+
+def expiry_fields(expires: Expiry | None) -> dict[str, str]:
+    if expires is None:
+        return {}
+    if expires == "never":
+        return {"ttl": "none"}
+    if isinstance(expires, timedelta):
+        return {"ttl": duration(expires.total_seconds())}
+    if isinstance(expires, datetime) and expires.tzinfo:
+        return {"expiresAt": expires.isoformat(timespec="milliseconds")}
+    raise ValueError(f"expires is {expires!r}, but must be a timedelta, a datetime with a zone, or 'never'")
+
+
+def expiry_headers(expires: Expiry | None) -> dict[str, str]:
+    names = {"ttl": "Coterie-Ttl", "expiresAt": "Coterie-Expires"}
+    return {names[field]: value for field, value in expiry_fields(expires).items()}

@@ -1,0 +1,152 @@
+"""Sends a batch in parts, and retries the requests that are safe to retry."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from itertools import chain, repeat
+from threading import Event
+from typing import Any, Generic, TypeVar
+
+import httpx
+
+from ._documents import Document, parse
+from ._errors import RETRIABLE, CoterieError, problem
+from ._keys import AsyncKeys, latest, partial_write
+from ._sender import OVERWRITE, RETRY_AFTER, Sender
+from ._values import Versioned
+
+T = TypeVar("T")
+
+MAX_PART_REQUESTS = 1000
+MAX_PART_BYTES = 1_000_000  # below the body limit of common proxies; a larger request is sent alone
+REQUESTS_PER_TIMEOUT = 256
+HEADERS = {"Content-Type": "application/x-ndjson", OVERWRITE: "false"}
+
+
+class BatchResult(Generic[T]):
+    """The result of one request, once its batch is sent. `error` is None if it succeeded."""
+
+    def __init__(self, key: str) -> None:
+        self.key = key
+        self.error: CoterieError | None = None
+        self.resent = False
+        self._entry: Versioned[T] | None = None
+
+    def get(self) -> Versioned[T]:
+        """Returns what the request read or wrote, or raises its error."""
+        if self.error:
+            raise self.error
+        if self._entry is None:
+            raise RuntimeError(f"{self.key!r} has no result until the batch's send has returned")
+        return self._entry
+
+
+@dataclass(frozen=True)
+class Item:
+    bucket: AsyncKeys[Any]
+    result: BatchResult[Any]
+    line: bytes
+    value: object
+    is_read: bool
+    is_repeatable: bool  # if the bucket keeps siblings
+
+    def is_unknown(self) -> bool:
+        return self.result.error is not None and self.result.error.may_have_applied
+
+    def fail(self, error: CoterieError, was_resent: bool) -> None:
+        unknown = not self.is_read and (error.may_have_applied or was_resent or self.is_unknown())
+        self.result.error = type(error)(error.code, error.detail, error.status, unknown)
+        self.result.error.problem = error.problem
+
+    def record(self, line: bytes, was_resent: bool) -> None:
+        entry, result = parse(line, "status", True), self.result
+        if entry.get("partial"):
+            raise partial_write()
+        if "problem" in entry and not (self.is_read and entry["status"] == 404 and "key" in entry):
+            raise problem(httpx.Response(entry["status"], json=entry["problem"]), self.is_read, False)
+        result.resent = not self.is_read and (was_resent or self.is_unknown())
+        result.error = None
+        result._entry = self.bucket._entry(entry) if self.is_read else self._written(entry)
+        if result.resent:
+            for listener in self.bucket._sender.on_resend:
+                listener()
+
+    def _written(self, entry: Document) -> Versioned[Any]:
+        return Versioned(self.result.key, self.value, entry.get("context"), latest([entry.get("expiresAt")]))
+
+
+async def send_batch(client: Sender, items: list[Item]) -> None:
+    for part in _parts(items):
+        sender = client.with_headers(part[0].bucket._sender.headers)
+        for attempt in range(sender.transport.attempts):
+            if attempt:
+                await sender.pause(RETRY_AFTER)
+            if not (part := await _send_part(sender, part)):
+                break
+
+
+def _parts(items: list[Item]) -> Iterator[list[Item]]:
+    """Headers apply to a whole part, so a bucket with other options begins a new one."""
+    part: list[Item] = []
+    size = 0
+    for item in items:
+        is_full = len(part) == MAX_PART_REQUESTS or size + len(item.line) > MAX_PART_BYTES
+        if part and (is_full or item.bucket._sender.headers != part[0].bucket._sender.headers):
+            yield part
+            part, size = [], 0
+        part.append(item)
+        size += len(item.line)
+    if part:
+        yield part
+
+
+async def _send_part(sender: Sender, part: list[Item]) -> list[Item]:
+    """Records the results, and returns the requests to retry."""
+    resent = Event()
+
+    async def may_resend() -> bool:
+        return await _may_resend(sender, part)
+
+    try:
+        response = await replace(sender, on_resend=(resent.set,)).send(
+            "POST",
+            "/v1/batch",
+            HEADERS,
+            b"".join(item.line for item in part),
+            may_resend,
+            read_only=all(item.is_read for item in part),
+            timeout=sender.transport.timeout * (1 + len(part) // REQUESTS_PER_TIMEOUT),
+        )
+    except CoterieError as error:
+        for item in part:
+            item.fail(error, resent.is_set())
+        return []  # The transport has already retried, if that was safe.
+    for item, line in zip(part, chain(response.content.split(b"\n"), repeat(b""))):
+        try:
+            item.record(line, resent.is_set())
+        except CoterieError as error:
+            item.fail(error, resent.is_set())
+    return await _retries(sender, part)
+
+
+async def _may_resend(sender: Sender, items: list[Item]) -> bool:
+    if not all(item.is_read or item.is_repeatable for item in items):
+        return False
+    buckets = {item.bucket.name: item.bucket for item in items if not item.is_read}
+    return all([await bucket._view(sender)._keeps_siblings() for bucket in buckets.values()])
+
+
+async def _retries(sender: Sender, part: list[Item]) -> list[Item]:
+    """A request is not retried once a later one for its key has run, because that would reorder them."""
+    try:
+        may_resend = await _may_resend(sender, [item for item in part if item.is_unknown() and item.is_repeatable])
+    except CoterieError:
+        may_resend = False
+    retries, finished = [], set()
+    for item in reversed(part):
+        key, error = (item.bucket.name, item.result.key), item.result.error
+        is_safe = not item.is_unknown() or (may_resend and item.is_repeatable)
+        if error and error.status in RETRIABLE and is_safe and key not in finished:
+            retries.append(item)
+        else:
+            finished.add(key)
+    return retries[::-1]

@@ -1,0 +1,155 @@
+"""The blocking client. Each method only runs its async counterpart on the calling thread."""
+
+import ssl
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from copy import copy
+from typing import Any, Self, TypeVar
+
+import httpx
+
+from ._arguments import Duration
+from ._batches import Batch
+from ._blocking import BlockingTransport, run
+from ._blocking_buckets import Bucket, MapBucket, StrongBucket
+from ._buckets import StrongKey
+from ._client import AsyncCoterie, Options
+from ._locks import Lock, OnLoss
+from ._transactions import Transaction
+from ._values import JSON, Codec, Versioned
+
+T = TypeVar("T")
+
+
+class _NeverSuspending(AsyncCoterie):
+    _transport_type = BlockingTransport
+
+
+class Coterie:
+    """A client for the nodes at `urls`. Create one, share it among threads and forks, and close it at the end.
+
+    A request has up to `attempts` attempts of `timeout` seconds each. The client stays in `region`, which defaults to
+    that of the first ready node.
+    """
+
+    def __init__(
+        self,
+        *urls: str,
+        token: str | None = None,
+        tls: ssl.SSLContext | None = None,
+        timeout: float = 10,
+        attempts: int = 5,
+        region: str | None = None,
+        fail_over_to_other_regions: bool = False,
+        headers: Mapping[str, str] | None = None,
+    ) -> None:
+        self._async = _NeverSuspending(
+            *urls,
+            token=token,
+            tls=tls,
+            timeout=timeout,
+            attempts=attempts,
+            region=region,
+            fail_over_to_other_regions=fail_over_to_other_regions,
+            headers=headers,
+        )
+        self._transport = self._async._transport
+
+    def with_headers(self, headers: Mapping[str, str]) -> Self:
+        """Returns a view whose requests also have these headers. It shares this client's connections."""
+        view = copy(self)
+        view._async = self._async.with_headers(headers)
+        return view
+
+    def bucket(
+        self, name: str, merge: Callable[[T, T], T], *, codec: Codec[T] = JSON, options: Options = Options()
+    ) -> Bucket[T]:
+        """Ordinary keys. `merge` combines two siblings, with the same result in any order and when repeated."""
+        return Bucket(self._async.bucket(name, merge, codec=codec, options=options))
+
+    def maps(self, name: str, *, options: Options = Options()) -> MapBucket:
+        """Maps, which need no merge function."""
+        return MapBucket(self._async.maps(name, options=options))
+
+    def strong_bucket(self, name: str, *, codec: Codec[T] = JSON) -> StrongBucket[T]:
+        """Strong keys, with compare-and-set."""
+        return StrongBucket(self._async.strong_bucket(name, codec=codec))
+
+    def batch(self) -> Batch:
+        """Begins a batch of requests for ordinary keys and maps."""
+        return Batch(self._async._sender)
+
+    def transact(
+        self, keys: Iterable[StrongKey[Any]], body: Callable[[Transaction], T], *, timeout: Duration | None = None
+    ) -> T:
+        """Runs `body` on a snapshot of up to 128 keys, commits its writes atomically, and returns its result.
+
+        After a conflict, `body` runs again, so it must have no side effects. If it raises, nothing is written.
+        """
+        return run(self._async.transact(keys, body, timeout=timeout))
+
+    def snapshot(self, keys: Iterable[StrongKey[Any]], *, timeout: Duration | None = None) -> list[Versioned[Any]]:
+        """Reads up to 128 strong keys of any buckets at one instant."""
+        return run(self._async.snapshot(keys, timeout=timeout))
+
+    @contextmanager
+    def lock(
+        self,
+        name: str,
+        *,
+        ttl: Duration = 10,
+        wait: Duration = 0,
+        owner: str | None = None,
+        on_loss: OnLoss | None = None,
+        timeout: Duration | None = None,
+    ) -> Iterator[Lock["Coterie"]]:
+        """Holds and renews a lock during a block. If it was lost, the end of the block raises a `CoterieError`."""
+        lock = Lock(self._async._plain(), self.with_headers, name, ttl, on_loss)
+        run(lock._acquire(owner, wait, timeout))
+        try:
+            yield lock
+        finally:
+            failure = run(lock._release())
+        if failure:
+            raise failure
+
+    def properties(self, bucket: str, *, timeout: Duration | None = None) -> dict[str, Any]:
+        """Returns a bucket's properties."""
+        return run(self._async.properties(bucket, timeout=timeout))
+
+    def update_properties(
+        self, bucket: str, changes: Mapping[str, Any], *, timeout: Duration | None = None
+    ) -> dict[str, Any]:
+        """Changes the named properties, and returns all of them. None restores a default."""
+        return run(self._async.update_properties(bucket, changes, timeout=timeout))
+
+    def delete_properties(self, bucket: str, *, timeout: Duration | None = None) -> None:
+        """Restores a bucket's default properties. Its keys stay."""
+        run(self._async.delete_properties(bucket, timeout=timeout))
+
+    def send(
+        self,
+        method: str,
+        target: str,
+        body: bytes = b"",
+        *,
+        headers: Mapping[str, str] | None = None,
+        resend: bool = False,
+        wait: Duration | None = None,
+        timeout: Duration | None = None,
+    ) -> httpx.Response:
+        """Sends any request of the HTTP API. A problem raises its error, except the 404 for a missing key.
+
+        With `resend`, a write is repeated after an unknown outcome. `wait` is how long the node may hold the request.
+        """
+        return run(self._async.send(method, target, body, headers=headers, resend=resend, wait=wait, timeout=timeout))
+
+    def close(self) -> None:
+        """Closes this process's connections. Further requests fail with the code `closed`."""
+        run(self._async.close())
+
+    def __enter__(self) -> "Coterie":
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()

@@ -1,0 +1,338 @@
+"""What ordinary keys, maps and strong keys share: reads, iterators and deletes."""
+
+from abc import ABC, abstractmethod
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
+from copy import copy
+from dataclasses import replace
+from datetime import datetime
+from functools import reduce
+from threading import Event
+from typing import Generic, NamedTuple, Self, TypeVar
+
+import httpx
+
+from ._arguments import (
+    Duration,
+    bucket_name,
+    duration,
+    escape,
+    listed,
+    positive,
+    query,
+    require,
+    unlisted,
+    valid_headers,
+    valid_key,
+)
+from ._documents import Document, Sibling, entry_siblings, parse, response_siblings
+from ._errors import TRANSIENT, ConflictError, CoterieError, DecodeError
+from ._nodes import LOG
+from ._sender import CONSISTENCY, CONTEXT, OVERWRITE, RETRY_AFTER, Resend, Sender
+from ._values import ChangePage, KeyPage, Tracked, Undecodable, Versioned
+
+T = TypeVar("T")
+R = TypeVar("R")
+
+POLL_SECONDS = 30
+
+
+class Write(NamedTuple):
+    method: str
+    key: str
+    headers: dict[str, str]
+    body: bytes = b""
+
+
+def latest(times: list[str | None]) -> datetime | None:
+    return max(datetime.fromisoformat(time) for time in times if time) if times and all(times) else None
+
+
+def partial_write() -> CoterieError:
+    return CoterieError("partial", "the write was stored, but earlier values may remain", 204, True)
+
+
+class AsyncKeys(ABC, Generic[T]):
+    """The writes here are those of ordinary keys, which strong keys override."""
+
+    _is_strong = False
+
+    def __init__(self, sender: Sender, name: str) -> None:
+        self.name = bucket_name(name)
+        self._sender = sender
+        self._path = ("/v1/strong/" if self._is_strong else "/v1/kv/") + escape(name)
+
+    def with_headers(self, headers: Mapping[str, str]) -> Self:
+        """Returns a view whose requests also have these headers."""
+        return self._view(self._sender.with_headers(valid_headers(headers)))
+
+    async def get(self, key: str, *, timeout: Duration | None = None) -> Versioned[T]:
+        """Reads a key, and merges its siblings. A value wins over a concurrent delete."""
+        response = await self._sender.within(timeout).send("GET", self._target(key))
+        return self._merged(key, response_siblings(response), self._version(response))
+
+    async def delete(self, key: str | Versioned[T], *, timeout: Duration | None = None) -> Versioned[T]:
+        """Deletes a key, or only what a `Versioned` saw. For a strong key, the latter is a compare-and-set."""
+        call = self._within(timeout)
+        if isinstance(key, Versioned):
+            return self._written(key.key, None, await call._replace(Write("DELETE", key.key, {}), key.version))
+        return self._written(key, None, await call._replace_all(Write("DELETE", key, {})))
+
+    async def delete_by_prefix(self, prefix: str, *, timeout: Duration | None = None) -> int:
+        """Deletes the keys with this prefix, page by page, and returns their number."""
+        if not (prefix := listed("the prefix", prefix)):
+            raise ValueError("the prefix is empty; delete_all deletes every key")
+        return await self._within(timeout)._delete_pages({"prefix": prefix})
+
+    async def delete_all(self, *, timeout: Duration | None = None) -> int:
+        """Deletes all keys, page by page, and returns their number."""
+        return await self._within(timeout)._delete_pages({"all": "true"})
+
+    async def tracked(self, writes: Callable[[Self], Awaitable[R]]) -> Tracked[R]:
+        """Calls `writes` with a view of this bucket, and reports whether it resent one after an unknown outcome."""
+        resent = Event()
+        view = self._view(replace(self._sender, on_resend=(*self._sender.on_resend, resent.set)))
+        return Tracked(await writes(view), resent.is_set())
+
+    async def page(
+        self, prefix: str = "", *, after: str | None = None, limit: int = 1000, timeout: Duration | None = None
+    ) -> KeyPage:
+        """Lists one page of keys."""
+        selection = _bounds(prefix=prefix, after=after) | {"limit": require("limit", limit, int, "an int")}
+        page = await self._within(timeout)._list(selection)
+        following = unlisted(page["next"]) if "next" in page else None
+        keys = [unlisted(key) for key in page["keys"]]
+        return KeyPage(keys, following, page.get("partial", False), page.get("missingRegions", []))
+
+    async def keys(
+        self, prefix: str = "", *, page_size: int = 1000, timeout: Duration | None = None
+    ) -> AsyncIterator[str]:
+        """Lists all keys, and logs a warning if a page is incomplete."""
+        async for page in self._within(timeout)._pages(_bounds(prefix=prefix), page_size, None):
+            for key in page["keys"]:
+                yield unlisted(key)
+
+    async def range(
+        self,
+        prefix: str = "",
+        *,
+        start: str | None = None,
+        after: str | None = None,
+        before: str | None = None,
+        reverse: bool = False,
+        limit: int | None = None,
+        partition: int | None = None,
+        page_size: int = 100,
+        timeout: Duration | None = None,
+    ) -> AsyncIterator[Versioned[T]]:
+        """Reads up to `limit` entries of a collection or partition. Bounds are whole keys; `start` is inclusive."""
+        selection = _bounds(prefix=prefix, start=start, after=after, before=before)
+        selection["from"] = selection.pop("start", None)
+        selection.update(values="true", partition=partition, reverse="true" if reverse else None)
+        async for page in self._within(timeout)._pages(selection, page_size, limit):
+            for entry in page["keys"]:
+                yield self._entry(entry)
+
+    async def watch(self, key: str | Versioned[T], *, timeout: Duration | None = None) -> AsyncIterator[Versioned[T]]:
+        """Yields a key's state and then its changes. Given a `Versioned`, it begins when the key differs from that."""
+        sender, name = self._sender.within(timeout), key.key if isinstance(key, Versioned) else key
+        seen = key if isinstance(key, Versioned) else None
+        target = self._target(name)
+        response = await sender.send("GET", target)
+        condition: dict[str, str] = {}
+        while True:
+            if response.status_code != 304:
+                current = self._deferred(name, response_siblings(response), self._version(response))
+                condition = {"If-None-Match": tag} if (tag := response.headers.get("ETag")) else {}
+                if seen is None or _state(current) != _state(seen):
+                    yield (seen := current)
+            response = await sender.send("GET", f"{target}?wait={POLL_SECONDS}s", condition, wait=POLL_SECONDS)
+
+    async def changes(
+        self,
+        since: str = "start",
+        *,
+        prefix: str = "",
+        part: tuple[int, int] = (1, 1),
+        follow: bool = True,
+        page_size: int = 1000,
+        timeout: Duration | None = None,
+    ) -> AsyncIterator[ChangePage[T]]:
+        """Yields the feed's pages after a cursor, "start" or "now". Without `follow`, it ends once it has caught up."""
+        sender, wait = self._sender.within(timeout), 0
+        if not require("since", since, str, "a page's cursor, 'start' or 'now'"):
+            raise ValueError("since is empty, but must be a page's cursor, 'start' or 'now'")
+        selection = _bounds(prefix=prefix) | {
+            "strong": str(self._is_strong).lower(),
+            "part": "/".join(map(str, require("part", part, tuple, "a tuple such as (2, 8)"))),
+            "limit": positive("page_size", page_size),
+        }
+        while True:
+            target = f"/v1/changes/{escape(self.name)}" + query(selection | {"wait": duration(wait)})
+            # A cursor can be too long for the request line.
+            response = await sender.send("GET", target, valid_headers({"Last-Event-Id": since}), wait=wait)
+            page = parse(response.content, "events")
+            since, caught_up = page["cursor"], page.get("caughtUp", False)
+            yield ChangePage([self._entry(event) for event in page["events"]], since, caught_up)
+            if caught_up and not follow:
+                return
+            wait = POLL_SECONDS if caught_up else 0 if page["events"] else RETRY_AFTER
+
+    @abstractmethod
+    def _decode(self, sibling: Sibling) -> T:
+        """Raises an exception if the value does not belong in this bucket."""
+
+    def _merge(self, first: T, second: T) -> T:
+        raise DecodeError("undecodable", f"a key in '{self.name}' has unexpected siblings")
+
+    def _merged(self, key: str, siblings: Iterable[Sibling], version: str | None) -> Versioned[T]:
+        try:
+            found = list(siblings)
+            values = [self._decode(sibling) for sibling in found]
+        except ConflictError:
+            raise
+        except Exception as cause:
+            raise DecodeError("undecodable", f"a value of {key!r} in '{self.name}': {cause}") from cause
+        value = reduce(self._merge, values) if values else None
+        if values and value is None:
+            raise TypeError(f"the merge function of '{self.name}' returned None")
+        return Versioned(key, value, version, latest([sibling.expires_at for sibling in found]))
+
+    def _deferred(self, key: str, siblings: Iterable[Sibling], version: str | None) -> Versioned[T]:
+        """One bad value must not end an iteration, so its error waits for the access to `value`."""
+        try:
+            return self._merged(key, siblings, version)
+        except Exception as error:
+            return Undecodable(key, version, error)
+
+    def _entry(self, entry: Document) -> Versioned[T]:
+        return self._deferred(
+            unlisted(entry["key"]), entry_siblings(entry), entry.get("context") or entry.get("version")
+        )
+
+    def _version(self, response: httpx.Response) -> str | None:
+        return response.headers.get(CONTEXT) or None
+
+    def _view(self, sender: Sender) -> Self:
+        view = copy(self)
+        view._sender = sender
+        return view
+
+    def _within(self, timeout: Duration | None) -> Self:
+        return self if timeout is None else self._view(self._sender.within(timeout))
+
+    def _target(self, key: str) -> str:
+        return f"{self._path}/{escape(valid_key(key))}"
+
+    def _key_fields(self, key: str) -> Document:
+        return {"bucket": self.name, "key": listed("the key", valid_key(key))}
+
+    async def _list(self, selection: Document) -> Document:
+        sender = self._sender
+        if sender.headers.get("Coterie-Consistency") == "session":
+            # Listings have no sessions, but a majority has the keys that a session wrote.
+            sender = replace(sender, headers={"Coterie-R": "quorum"} | sender.headers).without("Coterie-Consistency")
+        return parse((await sender.send("GET", self._path + query(selection))).content, "keys")
+
+    async def _pages(self, selection: Document, page_size: int, limit: int | None) -> AsyncIterator[Document]:
+        require("page_size", page_size, int, "an int")
+        remaining = float("inf") if limit is None else positive("limit", limit)
+        warned = False
+        while remaining > 0:
+            page = await self._list(selection | {"limit": min(page_size, remaining)})
+            if (page.get("partial") or page.get("missingRegions")) and not warned:
+                warned = True
+                LOG.warning(
+                    "the listing of '%s' may lack keys or include deleted ones: replicas are unreachable", self.name
+                )
+            yield page
+            if "next" not in page:
+                return
+            remaining -= len(page["keys"])
+            selection |= {"before": page["next"]} if selection.get("reverse") else {"after": page["next"], "from": None}
+
+    async def _delete_pages(self, selection: Document) -> int:
+        """Repeats a page only if the node reports that it has ended. A late attempt could delete newer keys."""
+        sender = self._sender.without("Coterie-Consistency")
+        deleted, failures, gap = 0, 0, ""
+        while True:
+            try:
+                page = parse((await sender.send("DELETE", self._path + query(selection))).content, "deleted", True)
+            except CoterieError as error:
+                count = error.problem.get("deleted")
+                deleted += count or 0
+                error.may_have_applied |= deleted > 0 or failures > 0
+                failures = 0 if count else failures + 1
+                if count is None or error.status not in TRANSIENT or failures >= sender.transport.attempts:
+                    raise
+                await sender.pause(RETRY_AFTER)
+                continue
+            deleted, failures = deleted + page["deleted"], 0
+            if page.get("missingRegions") and sender.headers.get("Coterie-Quorum") != "local":
+                gap = f"the regions {page['missingRegions']} are unreachable"
+            elif page.get("partial"):
+                gap = "too few replicas were read"
+            if "next" not in page:
+                break
+            selection["after"] = page["next"]
+        if gap:
+            raise CoterieError("partial", f"keys may remain, because {gap}; deleted keys: {deleted}", 200, True)
+        return deleted
+
+    def _send(self, write: Write, headers: dict[str, str], resend: Resend) -> Awaitable[httpx.Response]:
+        return self._sender.send(write.method, self._target(write.key), write.headers | headers, write.body, resend)
+
+    def _written(self, key: str, value: T | None, response: httpx.Response | None) -> Versioned[T]:
+        if response is None:
+            return Versioned(key)
+        return Versioned(key, value, self._version(response), latest([response.headers.get("Coterie-Expires")]))
+
+    async def _replace(self, write: Write, version: str | None) -> httpx.Response | None:
+        if not version and write.method == "DELETE":
+            return None  # Without a context, it would also remove values written after the read.
+        return await self._send(write, {CONTEXT: version} if version else {OVERWRITE: "false"}, self._keeps_siblings)
+
+    async def _keeps_siblings(self) -> bool:
+        """With last-write-wins, a late attempt could replace newer values."""
+        sender = self._sender.without(*CONSISTENCY)
+        response = await sender.send("GET", "/v1/buckets/" + escape(self.name))
+        return bool(parse(response.content, "conflict")["conflict"] == "siblings")
+
+    async def _read_before_write(self, key: str, sender: Sender) -> httpx.Response | None:
+        """Returns None unless R primaries responded. The node then does the read, and the write is not resent."""
+        try:
+            read = await sender.send("HEAD", self._target(key))
+        except CoterieError as error:
+            if not error.status:
+                raise
+            return None
+        primaries = sum("(" not in node for node in read.headers.get("Coterie-Replicas", "").split(","))
+        return read if primaries >= int(read.headers.get("Coterie-Quorum-Met", "0").split("/")[-1]) else None
+
+    async def _replace_all(self, write: Write) -> httpx.Response | None:
+        """Reads the context first, because only a write with a context can be resent."""
+        response = None
+        read = await self._read_before_write(write.key, self._sender)
+        if read is not None:
+            try:
+                if (response := await self._replace(write, self._version(read))) is None:
+                    return None
+            except ConflictError as error:
+                # Concurrent overwrites can reach the sibling limit, which the node's own overwrite cannot.
+                if error.may_have_applied:
+                    raise
+        if response is None:
+            response = await self._send(write, {OVERWRITE: "true"}, False)
+            if OVERWRITE.lower() in response.headers.get("Coterie-Ignored", "").lower():
+                raise partial_write()
+        if "Coterie-Partial" in response.headers:
+            raise partial_write()
+        return response
+
+
+def _bounds(**keys: str | None) -> Document:
+    return {name: listed(name, key) for name, key in keys.items() if key is not None}
+
+
+def _state(seen: Versioned[T]) -> str | None:
+    """A missing key is unchanged, whatever its context."""
+    return seen.version if isinstance(seen, Undecodable) or seen.value is not None else None

@@ -1,0 +1,92 @@
+"""The updates of maps."""
+
+import re
+from collections.abc import Mapping
+from dataclasses import fields
+from typing import Any
+from uuid import uuid4
+
+from ._arguments import Duration, Expiry, expiry_headers, list_of, require
+from ._documents import Document, Sibling
+from ._errors import ConflictError
+from ._keys import AsyncKeys
+from ._sender import CONTEXT, JSON_BODY, REQUEST_ID
+from ._values import JSON, MapValue, Versioned
+
+REMOVALS = {"remove", "disable", "clear"}
+
+
+class MapUpdate:
+    """The checked arguments of an update, alone or in a batch."""
+
+    def __init__(self, once: bool | str, seen: Versioned[MapValue] | None, **changes: Any) -> None:
+        require("once", once, (bool, str), "True or a str")
+        self.id = str(uuid4()) if once is True else once or ""
+        if once is not False and not re.fullmatch("[A-Za-z0-9._-]{1,64}", self.id):
+            raise ValueError(f"once is {once!r}, but an id must be 1 to 64 of A-Z a-z 0-9 . _ -")
+        self.changes: Document = {name: _checked(name, change) for name, change in changes.items() if change}
+        self.context: str | None = None
+        self.is_needed = True
+        if seen is not None:
+            self.limit_removals(require("seen", seen, Versioned, "the result of get").version)
+
+    def limit_removals(self, context: str | None) -> None:
+        """A read without a context saw nothing that could be removed."""
+        self.context = context
+        if not context:
+            self.changes = {name: change for name, change in self.changes.items() if name not in REMOVALS}
+            self.is_needed = bool(self.changes)
+
+
+def _checked(name: str, change: Any) -> object:
+    if name in ("enable", "disable", "clear"):
+        return list_of(name, change, str)
+    require(name, change, Mapping, "a dict of fields")
+    if name in ("add", "remove"):
+        return {field: list_of(f"{name}[{field!r}]", items, str) for field, items in change.items()}
+    return dict(change)
+
+
+class AsyncMapBucket(AsyncKeys[MapValue]):
+    """Maps of counters, sets, registers and flags, which merge concurrent updates by themselves."""
+
+    async def update(
+        self,
+        key: str,
+        *,
+        increment: Mapping[str, int] | None = None,
+        add: Mapping[str, list[str]] | None = None,
+        remove: Mapping[str, list[str]] | None = None,
+        assign: Mapping[str, Any] | None = None,
+        enable: list[str] | None = None,
+        disable: list[str] | None = None,
+        clear: list[str] | None = None,
+        once: bool | str = False,
+        seen: Versioned[MapValue] | None = None,
+        expires: Expiry | None = None,
+        timeout: Duration | None = None,
+    ) -> None:
+        """Applies the changes atomically, removals first. `seen` limits the removals to what that read returned.
+
+        `once` is True or a unique id. It makes increments count once, so the update is resent after an unknown outcome.
+        """
+        sender, target, headers = self._sender.within(timeout), self._target(key), JSON_BODY | expiry_headers(expires)
+        removals = dict(remove=remove, disable=disable, clear=clear)
+        update = MapUpdate(once, seen, increment=increment, add=add, assign=assign, enable=enable, **removals)
+        resend = bool(once)
+        if once and not seen and any(removals.values()):
+            # Without a context, an attempt that a frozen node runs late would remove newer additions.
+            read = await self._read_before_write(key, sender.without("Coterie-R"))
+            if read is None:
+                resend = False
+            else:
+                update.limit_removals(self._version(read))
+        if update.is_needed:
+            headers |= {name: value for name, value in ((REQUEST_ID, update.id), (CONTEXT, update.context)) if value}
+            await sender.send("POST", target, headers, JSON.encode(update.changes), resend)
+
+    def _decode(self, sibling: Sibling) -> MapValue:
+        if not sibling.is_map:
+            raise ConflictError("conflict", "the key has a plain value, not a map", 409)
+        sections = JSON.decode(sibling.body)
+        return MapValue(**{field.name: sections[field.name] for field in fields(MapValue) if field.name in sections})

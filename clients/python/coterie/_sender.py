@@ -1,0 +1,82 @@
+"""What a client, a view or one call adds to its requests."""
+
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, replace
+from inspect import isawaitable
+from random import uniform
+from time import monotonic
+from typing import Any, TypeVar, cast
+
+import httpx
+
+from ._arguments import Duration, seconds
+from ._errors import PreconditionFailedError
+from ._transport import Request, Transport
+
+T = TypeVar("T")
+Resend = bool | Callable[[], Awaitable[bool]]
+
+MAX_CONFLICTS = 64
+RETRY_AFTER = 1  # seconds, as in a node's header
+CONTEXT = "Coterie-Context"
+FENCE = "Coterie-Fence"
+OVERWRITE = "Coterie-Overwrite"
+REQUEST_ID = "Coterie-Request-Id"
+JSON_BODY = {"Content-Type": "application/json"}
+CONSISTENCY = ("Coterie-N", "Coterie-R", "Coterie-W", "Coterie-Quorum", "Coterie-Consistency", "Coterie-Session")
+
+
+@dataclass(frozen=True)
+class Sender:
+    transport: Transport
+    headers: dict[str, str]
+    deadline: float | None = None
+    may_resend: bool = True
+    on_resend: tuple[Callable[[], None], ...] = ()
+
+    def within(self, timeout: Duration | None) -> "Sender":
+        return self if timeout is None else replace(self, deadline=monotonic() + seconds("timeout", timeout))
+
+    def with_headers(self, headers: dict[str, str]) -> "Sender":
+        return replace(self, headers=self.headers | headers)
+
+    def without(self, *names: str) -> "Sender":
+        return replace(self, headers={name: value for name, value in self.headers.items() if name not in names})
+
+    def send(
+        self,
+        method: str,
+        target: str,
+        headers: dict[str, str] | None = None,
+        body: bytes = b"",
+        resend: Resend = False,
+        **fields: Any,
+    ) -> Awaitable[httpx.Response]:
+        """`fields` are further fields of the `Request`."""
+        headers, resend = self.headers | (headers or {}), self.may_resend and resend
+        listeners = self.on_resend if resend else ()  # A hedged read is not a resent write.
+        return self.transport.send(
+            Request(method, target, headers, body, resend, listeners, deadline=self.deadline, **fields)
+        )
+
+    async def pause(self, time: float) -> None:
+        """Ends early at the deadline, which the next request then reports."""
+        await self.transport.sleep(max(0, time if self.deadline is None else min(time, self.deadline - monotonic())))
+
+    async def retry_conflicts(self, prepare: Callable[[], Awaitable[Awaitable[T]]]) -> T:
+        """`prepare` reads and returns the write, so that an error of the caller's function is never a conflict."""
+        conflicts = 0
+        while True:
+            write = await prepare()
+            try:
+                return await write
+            except PreconditionFailedError as error:
+                if conflicts == MAX_CONFLICTS or error.code != "precondition-failed":
+                    raise
+            await self.pause(uniform(0, 0.008 * (1 << min(conflicts, 7))))
+            conflicts += 1
+
+
+async def resolved(result: Awaitable[T] | T) -> T:
+    """The result of a caller's function, which may be async."""
+    return cast(T, await result if isawaitable(result) else result)
