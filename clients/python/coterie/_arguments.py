@@ -18,7 +18,8 @@ Duration = float | timedelta
 
 
 def require(name: str, value: T, kind: Any, expected: str) -> T:
-    if not isinstance(value, kind):
+    matches = isinstance(value, kind)
+    if not matches:
         raise TypeError(f"{name} is {reprlib.repr(value)} ({type(value).__name__}), but must be {expected}")
     return value
 

@@ -1,6 +1,7 @@
 """Sends a batch in parts, and retries the requests that are safe to retry."""
 
 from collections.abc import Iterator
+from copy import copy
 from dataclasses import dataclass, replace
 from itertools import chain, repeat
 from threading import Event
@@ -54,8 +55,8 @@ class Item:
 
     def fail(self, error: CoterieError, was_resent: bool) -> None:
         unknown = not self.is_read and (error.may_have_applied or was_resent or self.is_unknown())
-        self.result.error = type(error)(error.code, error.detail, error.status, unknown)
-        self.result.error.problem = error.problem
+        self.result.error = copy(error)
+        self.result.error.may_have_applied = unknown
 
     def record(self, line: bytes, was_resent: bool) -> None:
         entry, result = parse(line, "status", True), self.result

@@ -1,6 +1,7 @@
 """Collects the requests of a batch."""
 
 from collections.abc import Mapping
+from copy import copy
 from typing import Any, TypeVar
 
 from ._arguments import Duration, Expiry, expiry_fields, require
@@ -109,9 +110,10 @@ class _Requests:
         sender, items, results = self._sender.within(timeout), self._items, self._results
         self._items, self._results, self._read_keys = [], [], set()
         await send_batch(sender, items)
-        if or_fail:
-            for result in results:
-                result.get()
+        if or_fail and (error := copy(next((result.error for result in results if result.error), None))):
+            # The error is about the whole call, whose other writes may have succeeded.
+            error.may_have_applied = any(item.is_unknown() or not (item.is_read or item.result.error) for item in items)
+            raise error
         return results
 
 

@@ -4,7 +4,7 @@ import ssl
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from copy import copy
-from typing import Any, Self, TypeVar
+from typing import Any, Self, TypeVar, overload
 
 import httpx
 
@@ -70,6 +70,14 @@ class Coterie:
     def maps(self, name: str, *, options: Options = Options()) -> MapBucket:
         """Maps, which need no merge function."""
         return MapBucket(self._async.maps(name, options=options))
+
+    @overload
+    def strong_bucket(self, name: str) -> StrongBucket[Any]:
+        ...
+
+    @overload
+    def strong_bucket(self, name: str, *, codec: Codec[T]) -> StrongBucket[T]:
+        ...
 
     def strong_bucket(self, name: str, *, codec: Codec[T] = JSON) -> StrongBucket[T]:
         """Strong keys, with compare-and-set."""

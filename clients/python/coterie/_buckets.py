@@ -67,11 +67,12 @@ class AsyncValues(AsyncKeys[T]):
         require("expires", expires, (timedelta, datetime, str), "a timedelta, a datetime or 'never'")
         sender = self._sender.within(timeout)
         try:
-            return (await sender.send("PATCH", self._target(key), headers, resend=True)).status_code != 404
+            await sender.send("PATCH", self._target(key), headers, resend=True)
         except CoterieError as error:
             if error.code != "not-found" or "key" not in error.problem:
                 raise
             return False
+        return True
 
     async def _put(
         self, key: str, value: T, expires: Expiry | None, send: Callable[[Write], Awaitable[httpx.Response | None]]
@@ -89,7 +90,7 @@ class AsyncValues(AsyncKeys[T]):
     def _encode(self, key: str, value: T) -> bytes:
         if value is None:
             raise TypeError(f"the new value of {key!r} is None; use delete to remove a key")
-        body = self._codec.encode(value)
+        body: bytes | str = self._codec.encode(value)
         return body.encode() if isinstance(body, str) else require("the codec's result", body, bytes, "bytes")
 
     def _decode(self, sibling: Sibling) -> T:
@@ -143,6 +144,10 @@ class AsyncStrongBucket(AsyncValues[T]):
     def _version(self, response: httpx.Response) -> str | None:
         # A proxy may have turned the ETag into a weak one.
         return response.headers.get("ETag", "").removeprefix("W/").strip('"') or None
+
+    def _written(self, key: str, value: T | None, response: httpx.Response | None) -> Versioned[T]:
+        # A delete has an ETag, but no condition on a missing key matches it.
+        return super()._written(key, value, None if value is None else response)
 
     async def _replace(self, write: Write, version: str | None) -> httpx.Response:
         condition = {"If-Match": f'"{version}"'} if version else {"If-None-Match": "*"}

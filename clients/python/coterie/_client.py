@@ -18,7 +18,7 @@ from ._buckets import AsyncBucket, AsyncStrongBucket, StrongKey, read_snapshot
 from ._documents import parse
 from ._locks import Lock, OnLoss
 from ._maps import AsyncMapBucket
-from ._sender import CONSISTENCY, FENCE, JSON_BODY, Sender
+from ._sender import CONSISTENCY, FENCE, JSON_BODY, REQUEST_ID, Sender
 from ._transactions import Transaction, transact
 from ._transport import Transport
 from ._values import JSON, Codec, Versioned
@@ -83,6 +83,8 @@ class AsyncCoterie:
             fail_over_to_other_regions,
         )
         self._sender = Sender(self._transport, valid_headers(headers))
+        if REQUEST_ID in self._sender.headers:
+            raise ValueError(f"{REQUEST_ID} identifies one write, so set it with with_headers for that write")
 
     def with_headers(self, headers: Mapping[str, str]) -> Self:
         """Returns a view whose requests also have these headers. It shares this client's connections."""
@@ -99,6 +101,14 @@ class AsyncCoterie:
     def maps(self, name: str, *, options: Options = Options()) -> AsyncMapBucket:
         """Maps, which need no merge function."""
         return AsyncMapBucket(self._ordinary(options), name)
+
+    @overload
+    def strong_bucket(self, name: str) -> AsyncStrongBucket[Any]:
+        ...
+
+    @overload
+    def strong_bucket(self, name: str, *, codec: Codec[T]) -> AsyncStrongBucket[T]:
+        ...
 
     def strong_bucket(self, name: str, *, codec: Codec[T] = JSON) -> AsyncStrongBucket[T]:
         """Strong keys, with compare-and-set."""

@@ -78,19 +78,19 @@ class Lock(Generic[Client]):
     def _until_renewal(self) -> float:
         return self._leased_at + self._ttl / 3 - monotonic()
 
-    async def _renew(self, sender: Sender) -> None:
+    async def _renew(self, sender: Sender, timeout: float | None = None) -> None:
         sent, body = monotonic(), JSON.encode({"token": self.token})
-        # An unresponsive node must leave time to try another.
-        timeout = min(self._ttl / 3, sender.transport.timeout)
         await sender.send("PUT", self._path, JSON_BODY, body, True, wait=0, timeout=timeout)
         self._leased_at = sent
 
     async def _keep(self) -> None:
+        # An unresponsive node must leave time to try another.
+        timeout = min(self._ttl / 3, self._sender.transport.timeout)
         while self.is_held:
             await self._sender.pause(max(RETRY_PAUSE, self._until_renewal()))
             try:
                 if self.is_held:
-                    await self._renew(replace(self._sender, deadline=self._leased_at + self._ttl))
+                    await self._renew(replace(self._sender, deadline=self._leased_at + self._ttl), timeout)
             except CoterieError as error:
                 if error.status == 409:
                     self._loss = error

@@ -16,7 +16,8 @@ T = TypeVar("T")
 class Transaction:
     """One attempt of `transact`. Reads see one snapshot and the attempt's own writes. No method sends a request."""
 
-    def __init__(self, snapshot: dict[StrongKey[Any], Document]) -> None:
+    def __init__(self, sender: Sender, snapshot: dict[StrongKey[Any], Document]) -> None:
+        self._sender = sender
         self._snapshot = snapshot
         self._writes: dict[StrongKey[Any], Document] = {}
         self._is_open = True
@@ -39,26 +40,26 @@ class Transaction:
             raise RuntimeError("the transaction's function has already returned")
         if require("the key", key, StrongKey, "the result of a strong bucket's key()") not in self._snapshot:
             raise ValueError(f"{key} is not among the transaction's keys")
+        if key._source._sender.headers.get(FENCE) not in (None, self._sender.headers.get(FENCE)):
+            raise ValueError(f"{key} is from a fenced view, so call transact on that view")
         version = self._snapshot[key].get("version")
         return key._source._key_fields(key.key) | ({"ifVersion": version} if version else {"ifAbsent": True})
 
-    async def _commit(self, sender: Sender, result: T) -> T:
+    async def _commit(self, result: T) -> T:
         entries = [self._writes.get(key) or self._fields(key) for key in self._snapshot]
         self._is_open = False
         if self._writes:
-            await sender.send("PUT", f"/v1/transactions/{uuid4()}", JSON_BODY, JSON.encode({"keys": entries}), True)
+            body = JSON.encode({"keys": entries})
+            await self._sender.send("PUT", f"/v1/transactions/{uuid4()}", JSON_BODY, body, resend=True)
         return result
 
 
 async def transact(sender: Sender, keys: list[StrongKey[Any]], body: Callable[[Transaction], Any]) -> Any:
     require("body", body, Callable, "a function that takes a Transaction")
-    for key in keys:
-        if key._source._sender.headers.get(FENCE) not in (None, sender.headers.get(FENCE)):
-            raise ValueError(f"{key} is from a fenced view, so call transact on that view")
 
     async def prepare() -> Awaitable[Any]:
         # A snapshot rejects a fencing token. The commit carries it, and fails if a key has changed.
-        transaction = Transaction(await read_snapshot(sender.without(FENCE), keys))
-        return transaction._commit(sender, await resolved(body(transaction)))
+        transaction = Transaction(sender, await read_snapshot(sender.without(FENCE), keys))
+        return transaction._commit(await resolved(body(transaction)))
 
     return await sender.retry_conflicts(prepare)

@@ -1,27 +1,55 @@
-"""Runs each line of standard input as a step of clients/scenarios.txt, and prints its result."""
+"""Runs each line of standard input as a step of clients/scenarios.txt, and prints its result.
 
+With the argument `async`, it uses the asyncio client.
+"""
+
+import asyncio
 import ssl
 import sys
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import AsyncIterator, Callable, Iterable
+from contextlib import AsyncExitStack
 from datetime import timedelta
 from functools import cache
+from threading import Event
 from typing import Any
 
 import cart
-from coterie import TEXT, Bucket, Coterie, CoterieError, MapValue, Options, StrongBucket, Versioned
+from coterie import TEXT, AsyncCoterie, Coterie, CoterieError, MapValue, Options, Versioned
 
+IS_ASYNC = sys.argv[1:] == ["async"]
+HOUR = timedelta(hours=1)
 tls_context = cache(ssl.create_default_context)  # loading the system's CAs is slow
 
 
-class Driver:
-    seen: Versioned[list[str]]
+async def done(call: Any) -> Any:
+    return await call if IS_ASYNC else call
 
+
+async def each(items: Any) -> AsyncIterator[Any]:
+    while (item := await anext(items, None) if IS_ASYNC else next(items, None)) is not None:
+        yield item
+
+
+async def concurrently(call: Callable[[str], Any], items: Iterable[str]) -> None:
+    await asyncio.gather(*(call(item) if IS_ASYNC else asyncio.to_thread(call, item) for item in items))
+
+
+def describe(error: CoterieError) -> str:
+    print(error, file=sys.stderr)
+    if error.code == "timeout":
+        return "timeout"
+    return f"{type(error).__name__} {error.code}" + " unknown" * error.may_have_applied
+
+
+class Driver:
     def connect(self, urls: str, settings: dict[str, Any]) -> None:
-        self.client = Coterie(
+        self.client: Any = (AsyncCoterie if IS_ASYNC else Coterie)(
             *urls.split(","),
             token=settings.get("token"),
             tls=tls_context(cafile=settings.get("ca")),
             timeout=int(settings.get("timeout", 60)),
+            attempts=int(settings.get("attempts", 5)),
+            headers=dict([settings["header"].split(":", 1)]) if "header" in settings else None,
             region=settings.get("region"),
             fail_over_to_other_regions="failover" in settings,
         )
@@ -29,72 +57,172 @@ class Driver:
     def use(self, name: str, settings: dict[str, Any]) -> None:
         self.expires = timedelta(seconds=int(settings.pop("ttl"))) if "ttl" in settings else None
         options = Options(resend=settings.pop("resend", "") != "false", **settings)
-        self.lists: Bucket[list[str]] = self.client.bucket(name, lambda a, b: sorted({*a, *b}), options=options)
+        self.lists = self.client.bucket(name, lambda a, b: sorted({*a, *b}), options=options)
         self.texts = self.client.bucket(name, lambda a, b: "|".join(sorted([a, b])), codec=TEXT)
-        self.strong: StrongBucket[list[str]] = self.client.strong_bucket(name)
+        self.strong = self.client.strong_bucket(name)
         self.maps = self.client.maps(name, options=options)
 
-    def run(self, verb: str, key: str = "", *words: str) -> object:
+    def see(self, entry: Versioned[list[str]]) -> str:
+        self.seen = entry
+        return " ".join(sorted(entry.value or ["missing"]))
+
+    def entries(self, entries: list[Versioned[list[str]]]) -> str:
+        return ", ".join(f"{entry.key}={self.see(entry)}" for entry in entries)
+
+    async def run(self, verb: str, key: str = "", *words: str) -> object:
         if verb in ("connect", "use"):
             getattr(self, verb)(key, dict(word.split("=", 1) for word in words))
             return "ok"
-        bucket: Bucket[list[str]] | StrongBucket[list[str]] = self.strong if verb.startswith("strong-") else self.lists
-        items = list(words)
-        match verb.removeprefix("strong-"):
+        self.bucket = self.strong if verb.startswith("strong-") else self.lists
+        for steps in self.key_step, self.map_step, self.bucket_step, self.lasting_step:
+            if (result := await steps(verb.removeprefix("strong-"), key, list(words))) is not NotImplemented:
+                return str(result).lower() if isinstance(result, int) else result if isinstance(result, str) else "ok"
+        raise NotImplementedError(verb)
+
+    async def key_step(self, verb: str, key: str, words: list[str]) -> Any:
+        bucket = self.bucket
+        match verb:
             case "get":
-                self.seen = bucket.get(key)
-                return " ".join(sorted(self.seen.value or ["missing"]))
+                return self.see(await done(bucket.get(key)))
+            case "get-within":
+                return self.see(await done(bucket.get(key, timeout=0.3)))
             case "text":
-                return self.texts.get(key).value
+                return (await done(self.texts.get(key))).value
             case "put-seen":
-                bucket.put(self.seen, [key], expires=self.expires)
+                return await done(bucket.put(self.seen, [key], expires=self.expires))
             case "delete-seen":
-                bucket.delete(self.seen)
-            case "add":
-                self.lists.add(key, items, expires=self.expires)
-            case "overwrite":
-                bucket.overwrite(key, items, expires=self.expires)
+                return await done(bucket.delete(self.seen))
+            case "add" | "overwrite":
+                return await done(getattr(bucket, verb)(key, words, expires=self.expires))
             case "update":
-                with ThreadPoolExecutor() as threads:
-                    list(threads.map(lambda item: bucket.update(key, lambda old: [*(old or []), item]), items))
+                return await concurrently(lambda item: bucket.update(key, lambda old: [*(old or []), item]), words)
+            case "edit":
+                return await done(bucket.update(key, lambda old: old | {"edited": True}))
             case "delete":
-                bucket.delete(key)
-            case "keys":
-                return " ".join(bucket.keys(key, page_size=2))
+                return await done(bucket.delete(key))
             case "touch":
-                return str(bucket.touch(key, timedelta(hours=1))).lower()
+                return await done(bucket.touch(key, HOUR))
             case "expires":
-                return str(bucket.get(key).expires_at is not None).lower()
-            case "count":
-                self.maps.update(key, increment={"n": 1}, once="once" in words, expires=self.expires)
-            case "map-fill":
-                self.maps.update(key, assign={"title": "Home"}, enable=["a", "b"])
-            case "map-trim":
-                self.maps.update(key, clear=["n"], disable=["a"], seen=self.maps.get(key))
-            case "map-swap":
-                self.maps.update(key, disable=["a"], enable=["c"], once=True)
+                return (await done(bucket.get(key))).expires_at is not None
             case "tracked-add":
-                return str(self.lists.tracked(lambda view: view.add(key, items)).resent).lower()
+                return (await done(bucket.tracked(lambda view: view.add(key, words)))).resent
+        return NotImplemented
+
+    async def map_step(self, verb: str, key: str, words: list[str]) -> Any:
+        maps = self.maps
+        match verb:
+            case "count":
+                return await done(maps.update(key, increment={"n": 1}, once="once" in words, expires=self.expires))
+            case "map-fill":
+                return await done(maps.update(key, assign={"title": "Home"}, enable=["a", "b"]))
+            case "map-trim":
+                return await done(maps.update(key, clear=["n"], disable=["a"], seen=await done(maps.get(key))))
+            case "map-swap":
+                return await done(maps.update(key, disable=["a"], enable=["c"], once=True))
             case "tracked-count":
-                return str(self.maps.tracked(lambda m: m.update(key, increment={"n": 1}, once=True)).resent).lower()
+                return (await done(maps.tracked(lambda view: view.update(key, increment={"n": 1}, once=True)))).resent
             case "map":
-                value = self.maps.get(key).value or MapValue()
+                value = (await done(maps.get(key))).value or MapValue()
                 return " ".join([str(value.counters.get("n", 0)), *value.registers.values(), *value.flags])
-            case "cart-add":
-                cart.add(key, *items)
-            case "cart-remove":
-                cart.remove(key, *items)
+            case "counter":
+                return (await done(maps.get(key))).value.counters["n"]
+            case "cart-add" | "cart-remove":
+                return await asyncio.to_thread(cart.add if verb == "cart-add" else cart.remove, key, words[0])
             case "cart":
-                return " ".join(cart.items(key))
+                return " ".join(await asyncio.to_thread(cart.items, key))
+        return NotImplemented
+
+    async def bucket_step(self, verb: str, key: str, words: list[str]) -> Any:
+        client, bucket = self.client, self.bucket
+        match verb:
+            case "keys":
+                return " ".join([name async for name in each(bucket.keys(key, page_size=2))])
+            case "get-listed":
+                names = each(bucket.keys(page_size=2))
+                return ", ".join([self.see(await done(bucket.get(name))) async for name in names])
+            case "batch":
+                return ", ".join([result async for result in self.batch([key, *words])])
+            case "range":
+                entries = bucket.range(key, reverse="reverse" in words, page_size=2)
+                return self.entries([entry async for entry in each(entries)])
+            case "delete-prefix":
+                return await done(bucket.delete_by_prefix(key))
+            case "delete-all":
+                return await done(bucket.delete_all())
+            case "snapshot":
+                return self.entries(await done(self.strong.snapshot(key, *words)))
+            case "transact":
+                return await concurrently(lambda item: self.append_to_all([key, words[0]], item), words[1:])
+            case "properties":
+                return (await done(client.properties(key))).get("changes", "none")
+            case "enable-feed":
+                return (await done(client.update_properties(key, {"changes": HOUR})))["changes"]
+            case "copy-properties":
+                return (await done(client.update_properties(words[0], await done(client.properties(key)))))["changes"]
+            case "delete-properties":
+                return await done(client.delete_properties(key))
+            case "send":
+                return (await done(client.send(key, words[0]))).status_code
+        return NotImplemented
+
+    async def lasting_step(self, verb: str, key: str, words: list[str]) -> Any:
+        """The lock, the watch and the feed stay open for later steps."""
+        match verb:
+            case "lock":
+                block, loss = AsyncExitStack(), Event()
+                lock = self.client.lock(key, ttl=int(words[0]), on_loss=lambda error: loss.set())
+                self.lock = await block.enter_async_context(lock) if IS_ASYNC else block.enter_context(lock)
+                self.block, self.loss = block, loss
+                return self.lock.token
+            case "held":
+                return self.lock.is_held
+            case "lost":
+                await asyncio.to_thread(self.loss.wait)
+            case "unlock":
+                await self.block.aclose()
+            case "fenced-overwrite":
+                await done(self.lock.fenced().strong_bucket(self.strong.name).overwrite(key, words))
+            case "watch":
+                self.watch = each(self.bucket.watch(await done(self.bucket.get(key))))
+            case "watched":
+                while key not in self.see(await anext(self.watch)).split():
+                    pass
+            case "changes":
+                self.feed = (event async for page in each(self.bucket.changes()) for event in page.events)
+            case "changed":
+                while (event := await anext(self.feed)).key != key:
+                    pass
+                return self.see(event)
             case _:
-                raise NotImplementedError(verb)
-        return "ok"
+                return NotImplemented
+        return None
+
+    def append_to_all(self, names: list[str], item: str) -> Any:
+        keys = [self.strong.key(name) for name in names]
+        return self.client.transact(keys, lambda tx: [tx.put(key, [*(tx.get(key) or []), item]) for key in keys])
+
+    async def batch(self, requests: list[str]) -> AsyncIterator[str]:
+        batch = self.client.batch()
+        for verb, key, *words in (request.split(":") for request in requests):
+            if verb == "count":
+                batch.update(self.maps, key, increment={"n": 1})
+            else:
+                getattr(batch, verb)(self.lists, key, *([words] if words else []))
+        for request, result in zip(requests, await done(batch.send())):
+            try:
+                entry = result.get()
+                yield self.see(entry) if request.startswith("get:") else "ok"
+            except CoterieError as error:
+                yield describe(error)
 
 
-driver = Driver()
-for line in sys.stdin:
-    try:
-        print(driver.run(*line.split()), flush=True)
-    except CoterieError as error:
-        print(line.strip(), error, file=sys.stderr)
-        print(type(error).__name__, error.code + " unknown" * error.may_have_applied, flush=True)
+async def main() -> None:
+    driver = Driver()
+    while line := await asyncio.to_thread(sys.stdin.readline):
+        try:
+            print(await driver.run(*line.split()), flush=True)
+        except CoterieError as error:
+            print(describe(error), flush=True)
+
+
+asyncio.run(main())

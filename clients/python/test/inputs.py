@@ -3,8 +3,9 @@
 from datetime import datetime
 from typing import Any
 from unittest import TestCase
+from uuid import uuid4
 
-from coterie import Coterie, CoterieError
+from coterie import Coterie, CoterieError, Options
 
 URL = "http://127.0.0.1:1"
 rejects = TestCase().assertRaisesRegex
@@ -20,3 +21,16 @@ rejects(ValueError, "with a zone", bucket.touch, "k", datetime(2030, 1, 1))
 rejects(ValueError, "1 to 64", client.maps("b").update, "k", once="")
 rejects(ValueError, "the URL is", Coterie, f"{URL},{URL}")
 rejects(ValueError, "attempts is 0", Coterie, URL, attempts=0)
+rejects(TypeError, r"\*urls", Coterie, [URL])
+rejects(TypeError, r"the key is 0 \(int\)", bucket.get, 0)
+rejects(TypeError, "the key is UUID", bucket.delete, uuid4())
+rejects(TypeError, "prefix is 7", next, bucket.range(7))
+rejects(TypeError, "timeout is '1s'", bucket.get, "k", timeout="1s")
+rejects(TypeError, "merge is Options", client.bucket, "b", Options())
+rejects(TypeError, "options is {'w': 1}", client.maps, "b", options={"w": 1})
+rejects(TypeError, r"add\['items'\] is 'tea'", client.maps("b").update, "k", add={"items": "tea"})
+rejects(TypeError, "an item of keys is 'k'", client.transact, ["k"], print)
+rejects(TypeError, "StrongBucket", client.batch().get, bucket, "k")
+rejects(ValueError, "delete_all", bucket.delete_by_prefix, "")
+rejects(ValueError, "the header X-Id", client.with_headers, {"X-Id": "a\nb"})
+rejects(ValueError, "target is 'v1/node'", client.send, "GET", "v1/node")
