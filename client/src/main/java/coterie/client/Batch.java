@@ -61,6 +61,7 @@ public final class Batch {
 
     /** Adds a {@linkplain Bucket#put write that replaces a previously read version}. */
     public <T> Batch put(Bucket<T> bucket, Versioned<T> previous, T value) {
+        RoundedReads.requireExact(previous);
         return append(
                 "put", bucket, previous.key(), previous.version(), bucket.codec().encode(value));
     }
@@ -113,12 +114,11 @@ public final class Batch {
     }
 
     private static ObjectNode newEntry(String op, Bucket<?> bucket, String key) {
-        Request.requireEncodable(key);
         return DocumentCodec.JSON
                 .createObjectNode()
                 .put("op", op)
                 .put("bucket", bucket.name())
-                .put("key", DocumentCodec.escapeKey(key));
+                .put("key", KeyText.escape(key));
     }
 
     private Batch append(

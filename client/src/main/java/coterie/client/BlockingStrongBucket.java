@@ -59,6 +59,11 @@ public final class BlockingStrongBucket<T> {
         return await(bucket.snapshot(keys));
     }
 
+    /** See {@link StrongBucket#snapshot(List)}. */
+    public List<Versioned<T>> snapshot(List<String> keys) {
+        return snapshot(keys.toArray(String[]::new));
+    }
+
     /** See {@link StrongBucket#deleteByPrefix(String)}. */
     public long deleteByPrefix(String prefix) {
         return await(bucket.deleteByPrefix(prefix));

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -115,13 +116,17 @@ public final class Bucket<T> {
     }
 
     Versioned<T> mergeSiblings(String key, Stream<byte[]> siblings, @Nullable String context) {
-        return new Versioned<>(
-                key, siblings.map(bytes -> decode(key, bytes)).reduce(merge), context);
+        return RoundedReads.track(onRounding ->
+                new Versioned<>(
+                        key,
+                        siblings.map(bytes -> decode(key, bytes, onRounding)).reduce(merge),
+                        context));
     }
 
-    private T decode(String key, byte[] bytes) {
+    private T decode(String key, byte[] bytes, Consumer<String> onRounding) {
         return Objects.requireNonNull(
-                codec.decode(key, bytes), () -> Codec.decodeFailureMessage(key) + ": it is null");
+                codec.decode(key, bytes, onRounding),
+                () -> Codec.decodeFailureMessage(key) + ": it is null");
     }
 
     private static Stream<byte[]> siblings(Response response) {
@@ -145,7 +150,9 @@ public final class Bucket<T> {
 
     CompletableFuture<Versioned<T>> update(
             String key, Function<Optional<T>, T> change, Executor executor) {
-        return get(key).thenComposeAsync(
+        return new Bucket<>(client, name, codec.forUpdate(), merge, expiry)
+                .get(key)
+                .thenComposeAsync(
                         current -> put(current, change.apply(current.value())), executor);
     }
 
@@ -154,6 +161,7 @@ public final class Bucket<T> {
      * siblings.
      */
     public CompletableFuture<Versioned<T>> put(Versioned<T> previous, T value) {
+        RoundedReads.requireExact(previous);
         return sendRepeatable(
                         expiry.addTo(request("PUT", previous.key()))
                                 .with(CONTEXT_HEADER, previous.version())
@@ -352,6 +360,6 @@ public final class Bucket<T> {
     }
 
     Request request(String method, String key) {
-        return Request.of(method, path + "/" + Request.escape(key));
+        return Request.of(method, path + "/" + KeyText.escapeForPath(key));
     }
 }

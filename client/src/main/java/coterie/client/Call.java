@@ -25,6 +25,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * One request across all its attempts. A slow attempt may get a second one beside it, called a
  * hedge. The first final response wins, and an attempt that fails leaves the retry to the other.
+ *
+ * <p>The attempts pool their timeouts into one deadline, which also bounds the queue and probes.
+ * Otherwise a write that leaves the queue just in time would end with an unknown outcome.
  */
 final class Call {
 
@@ -58,6 +62,9 @@ final class Call {
     /** A request fails rather than wait longer for a {@code Retry-After}. */
     private static final Duration MAX_RETRY_AFTER = Duration.ofMinutes(1);
 
+    /** Keeps the deadline from overflowing. */
+    private static final long MAX_TOTAL_NANOS = Long.MAX_VALUE / 2;
+
     /** How often the node of a slow attempt is checked. */
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
 
@@ -70,6 +77,7 @@ final class Call {
     private final Request request;
     private final HttpRequest.Builder httpRequest;
     private final Duration timeout;
+    private final Duration exchangeTimeout;
     private final Plan plan;
     private final Resends resends;
     private final boolean isRead;
@@ -87,6 +95,7 @@ final class Call {
     private final List<Endpoint> tried = new ArrayList<>();
     private final Map<Endpoint, Future<?>> nextChecks = new HashMap<>();
     private @Nullable CompletableFuture<Boolean> mayResend;
+    private long deadlineNanos;
     private boolean isHedged;
     private boolean mayHaveApplied;
     private boolean isFinished;
@@ -115,6 +124,24 @@ final class Call {
         this.mayHaveApplied = plan.modes().contains(Mode.SENT_BEFORE);
         this.turn = nodes.nextTurn();
         this.position = needsRoom() ? transport.nextPosition() : 0;
+        this.exchangeTimeout = timeout.plusMillis(request.body().length / MIN_UPLOAD_BYTES_PER_MILLI);
+        long attempts = Math.max(1, dispatcher.attempts());
+        long attemptNanos = TimeUnit.NANOSECONDS.convert(exchangeTimeout);
+        this.deadlineNanos =
+                System.nanoTime() + attempts * Math.min(attemptNanos, MAX_TOTAL_NANOS / attempts);
+    }
+
+    /** Rounded up to the timers' unit, so that a wait of this length ends after the deadline. */
+    private synchronized Duration timeLeft() {
+        return Duration.ofNanos(deadlineNanos - System.nanoTime()).plusMillis(1);
+    }
+
+    private synchronized boolean isOverdue() {
+        return deadlineNanos - System.nanoTime() <= 0;
+    }
+
+    private static Duration min(Duration first, Duration second) {
+        return first.compareTo(second) < 0 ? first : second;
     }
 
     private boolean needsRoom() {
@@ -146,14 +173,43 @@ final class Call {
     }
 
     private synchronized void enqueue(Runnable step, boolean waitsForConnection) {
+        AtomicBoolean isWaiting = new AtomicBoolean(true);
+        Future<?> expiry =
+                Threads.schedule(
+                        timeLeft(),
+                        () -> {
+                            if (isWaiting.getAndSet(false)) {
+                                abandonAttempt(notSentInTime());
+                            }
+                        });
+        Runnable task =
+                () -> {
+                    expiry.cancel(false);
+                    if (isWaiting.getAndSet(false)) {
+                        run(step);
+                    }
+                };
         try {
-            transport.execute(() -> run(step), waitsForConnection, position);
+            transport.execute(task, waitsForConnection, position);
         } catch (RejectedExecutionException | OutOfMemoryError e) {
-            if (!isHedged) {
-                fail(transport.isClosed() ? rejection() : e);
-            }
-            isHedged = false;
+            expiry.cancel(false);
+            abandonAttempt(transport.isClosed() ? rejection() : e);
         }
+    }
+
+    /** Fails the call, unless another attempt is in flight. */
+    private synchronized void abandonAttempt(Throwable failure) {
+        if (!isHedged) {
+            fail(failure);
+        }
+        isHedged = false;
+    }
+
+    private synchronized CoterieException notSentInTime() {
+        List<String> reasons = new ArrayList<>(failures.values());
+        reasons.add("no connection was free in time; maxConnections is " + transport.maxConnections());
+        return CoterieException.unreachable(
+                String.join("; ", reasons), new TimeoutException(), mayHaveApplied);
     }
 
     /** Whatever a step throws becomes the result, because no other step would follow. */
@@ -176,6 +232,10 @@ final class Call {
         Endpoint node = choose();
         while (node != null && unidentified.contains(node) && !probed.containsKey(node)) {
             probed.put(node, node.isIdentified() ? null : awaitProbe(node));
+            if (isOverdue()) {
+                onFailure(node, new TimeoutException(), true);
+                return;
+            }
             node = choose();
         }
         if (node == null) {
@@ -201,7 +261,7 @@ final class Call {
     /** Returns why the node did not respond, or null. */
     private @Nullable Throwable awaitProbe(Endpoint node) {
         try {
-            node.probe().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            node.probe().get(min(timeout, timeLeft()).toMillis(), TimeUnit.MILLISECONDS);
             return null;
         } catch (ExecutionException | TimeoutException | InterruptedException e) {
             node.onFailure();
@@ -240,9 +300,7 @@ final class Call {
                 node.onResponse(
                         transport.exchange(
                                 node.address(HttpRequest.newBuilder(), "/health/live"),
-                                timeout.compareTo(Endpoint.PROBE_TIMEOUT) < 0
-                                        ? timeout
-                                        : Endpoint.PROBE_TIMEOUT,
+                                min(min(timeout, Endpoint.PROBE_TIMEOUT), timeLeft()),
                                 false,
                                 abort));
                 isProbing = false;
@@ -277,8 +335,8 @@ final class Call {
         try {
             HttpResponse<InputStream> response =
                     transport.exchange(
-                            node.address(httpRequest, request.target()),
-                            timeout.plusMillis(request.body().length / MIN_UPLOAD_BYTES_PER_MILLI),
+                            node.address(HttpClients.withBody(httpRequest, request), request.target()),
+                            min(exchangeTimeout, timeLeft()),
                             plan.modes().contains(Mode.STREAMED),
                             abort);
             node.onResponse(response);
@@ -405,6 +463,7 @@ final class Call {
         } else if (mayHaveApplied) {
             var unused =
                     mayResend(Mode.INTERNAL)
+                            .completeOnTimeout(false, timeLeft().toMillis(), TimeUnit.MILLISECONDS)
                             .thenAccept(isSafe -> run(isSafe ? () -> retryIn(pause) : giveUp));
         } else {
             retryIn(pause);
@@ -412,10 +471,13 @@ final class Call {
     }
 
     private boolean hasAttemptsLeft() {
-        return tried.size() < dispatcher.attempts() && retryDeadlineNanos - System.nanoTime() > 0;
+        return tried.size() < dispatcher.attempts()
+                && !isOverdue()
+                && retryDeadlineNanos - System.nanoTime() > 0;
     }
 
-    private void retryIn(Duration pause) {
+    private synchronized void retryIn(Duration pause) {
+        deadlineNanos += pause.toNanos();
         var unused = Threads.schedule(pause, () -> enqueue(this::attempt, isQueued));
     }
 

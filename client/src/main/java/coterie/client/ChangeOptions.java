@@ -35,7 +35,7 @@ public final class ChangeOptions {
 
     /** Selects the keys with this prefix. */
     public ChangeOptions prefix(String prefix) {
-        return with("prefix", Request.escape(DocumentCodec.escapeKey(prefix)));
+        return with("prefix", Request.escape(KeyText.escape(prefix)));
     }
 
     /** Selects one of several disjoint parts of the keys, counted from 1. */

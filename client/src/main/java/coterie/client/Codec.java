@@ -1,13 +1,14 @@
 package coterie.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Converts the values of a type to and from their stored bytes. */
 public record Codec<T>(
@@ -17,12 +18,9 @@ public record Codec<T>(
     public static final Codec<byte[]> BYTES =
             new Codec<>("application/octet-stream", bytes -> bytes, bytes -> bytes);
 
-    /** Stores text in UTF-8. */
+    /** Stores text in UTF-8. Invalid bytes and unpaired surrogates are errors. */
     public static final Codec<String> TEXT =
-            new Codec<>(
-                    "text/plain; charset=utf-8",
-                    text -> text.getBytes(UTF_8),
-                    bytes -> new String(bytes, UTF_8));
+            new Codec<>("text/plain; charset=utf-8", Utf8::encode, Utf8::decode);
 
     /** A function that encodes or decodes a value. */
     @FunctionalInterface
@@ -32,7 +30,8 @@ public record Codec<T>(
 
     /**
      * Stores a type as JSON, with {@code java.time} values as ISO 8601 strings. Unknown fields are
-     * ignored, so a value that is read and written back loses them.
+     * ignored, so a value that is read and written back loses them. If the type rounds a stored
+     * number, the read succeeds, but a write that replaces this read fails.
      */
     public static <T> Codec<T> json(Class<T> type) {
         return json(JsonValues.MAPPER, JsonValues.MAPPER.constructType(type));
@@ -48,21 +47,39 @@ public record Codec<T>(
         return new Codec<>(
                 "application/json",
                 mapper::writeValueAsBytes,
-                bytes -> mapper.readValue(bytes, type));
+                new JsonDecoder<>(mapper, type, false));
+    }
+
+    /** The codec for a read that the client itself writes back. */
+    Codec<T> forUpdate() {
+        return decoder instanceof JsonDecoder<T> json
+                ? new Codec<>(contentType, encoder, new JsonDecoder<>(json.mapper(), json.type(), true))
+                : this;
     }
 
     byte[] encode(T value) {
         try {
-            return encoder.apply(Objects.requireNonNull(value));
+            return encoder.apply(Objects.requireNonNull(value, "the value is null"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
+    /** Decodes a strong key, whose bytes are null if it is absent. */
+    Versioned<T> read(String key, byte @Nullable [] bytes, @Nullable String version) {
+        return RoundedReads.track(onRounding ->
+                new Versioned<>(
+                        key,
+                        Optional.ofNullable(bytes).map(value -> decode(key, value, onRounding)),
+                        version));
+    }
+
     /** A failure names the key, because one request may read many keys. */
-    T decode(String key, byte[] bytes) {
+    T decode(String key, byte[] bytes, Consumer<String> onRounding) {
         try {
-            return decoder.apply(bytes);
+            return decoder instanceof JsonDecoder<T> json
+                    ? json.decode(bytes, onRounding)
+                    : decoder.apply(bytes);
         } catch (IOException e) {
             throw new UncheckedIOException(decodeFailureMessage(key) + ": " + e, e);
         } catch (RuntimeException e) {

@@ -13,6 +13,7 @@ import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -126,8 +127,16 @@ public final class Coterie implements AutoCloseable {
             return timeout(time);
         }
 
-        /** Sets how long each attempt waits for its response. The default is 10 s. */
+        /**
+         * Sets how long each attempt waits for its response. The default is 10 s. A request takes
+         * at most {@link #attempts} times as long, plus the pauses between attempts. That includes
+         * the queue, probes and connecting.
+         */
         public Builder timeout(Duration time) {
+            if (time.isNegative() || time.isZero()) {
+                throw new IllegalArgumentException(
+                        "the timeout is " + time + ", but must be positive");
+            }
             timeout = time;
             return this;
         }
@@ -238,7 +247,7 @@ public final class Coterie implements AutoCloseable {
     /** Returns a view of this client that adds a header to each request. */
     public Coterie with(String header, String value) {
         Map<String, String> updated = copyOfHeaders();
-        updated.put(header, value);
+        updated.put(header, Objects.requireNonNull(value, header + " is null"));
         return new Coterie(dispatcher, updated, timeout, resends);
     }
 
@@ -320,6 +329,7 @@ public final class Coterie implements AutoCloseable {
      *     and idempotent
      */
     public <T> Bucket<T> bucket(String name, Codec<T> codec, BinaryOperator<T> merge) {
+        Objects.requireNonNull(codec, "the codec is null");
         return new Bucket<>(this, name, codec, merge, WriteExpiry.BUCKET_DEFAULT);
     }
 
@@ -330,6 +340,7 @@ public final class Coterie implements AutoCloseable {
 
     /** A bucket's strong keys. */
     public <T> StrongBucket<T> strongBucket(String name, Codec<T> codec) {
+        Objects.requireNonNull(codec, "the codec is null");
         return new StrongBucket<>(
                 withoutConsistencyHeaders(), name, codec, WriteExpiry.BUCKET_DEFAULT);
     }
@@ -337,7 +348,7 @@ public final class Coterie implements AutoCloseable {
     /** A bucket's properties, in the form of the HTTP API. */
     public CompletableFuture<JsonNode> properties(String bucket) {
         return send(Request.of("GET", "/v1/buckets/" + Request.escape(bucket)))
-                .thenApply(response -> response.successful().json());
+                .thenApply(response -> response.document());
     }
 
     /**
@@ -347,7 +358,7 @@ public final class Coterie implements AutoCloseable {
     public CompletableFuture<JsonNode> updateProperties(String bucket, PropertyChanges changes) {
         Request request = Request.of("PATCH", "/v1/buckets/" + Request.escape(bucket));
         return send(request.withBody("application/json", changes.toJson()))
-                .thenApply(response -> response.successful().json());
+                .thenApply(response -> response.document());
     }
 
     /** Resets a bucket's properties to the defaults. Its keys stay. */

@@ -9,7 +9,6 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URLDecoder;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -45,11 +44,6 @@ final class DocumentCodec {
 
     /** A key with its values. The list is empty if the key is absent. */
     record Entry(String key, List<byte[]> values, @Nullable String version) {}
-
-    /** Escapes a key for use in a JSON document. */
-    static String escapeKey(String key) {
-        return key.replace("%", "%25");
-    }
 
     /**
      * Reads the entries of the document's only array, such as its siblings. Their keys are left
@@ -96,7 +90,7 @@ final class DocumentCodec {
             parser.nextToken();
             switch (name) {
                 case "version", "context" -> version = parser.getText();
-                case "key" -> key = URLDecoder.decode(parser.getText().replace("+", "%2B"), UTF_8);
+                case "key" -> key = KeyText.unescape(parser.getText());
                 case "siblings" -> {
                     while (parser.nextToken() == JsonToken.START_OBJECT) {
                         values.addAll(readEntry(parser, document).values());
@@ -121,7 +115,7 @@ final class DocumentCodec {
     }
 
     /** Includes the surrounding whitespace, which is part of the stored value. */
-    private static byte[] readEmbeddedJson(JsonParser parser, byte[] document) throws IOException {
+    static byte[] readEmbeddedJson(JsonParser parser, byte[] document) throws IOException {
         int from = (int) parser.currentTokenLocation().getByteOffset();
         parser.skipChildren().finishToken();
         int to = (int) parser.currentLocation().getByteOffset();

@@ -112,8 +112,8 @@ final class Endpoint {
         failedAtNanos = System.nanoTime();
     }
 
-    HttpRequest address(HttpRequest.Builder template, String target) throws IOException {
-        HttpRequest.Builder builder = template.copy().uri(HttpClients.uri(url, target));
+    HttpRequest address(HttpRequest.Builder builder, String target) throws IOException {
+        builder.uri(HttpClients.uri(url, target));
         String cluster = expectedCluster;
         return (cluster == null ? builder : builder.setHeader("Coterie-Cluster", cluster)).build();
     }

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class HttpClients {
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+    private static final Pattern ESCAPED_ZONE = Pattern.compile("(\\[[^]]*)%25");
 
     private HttpClients() {}
 
@@ -81,21 +82,31 @@ final class HttpClients {
         }
     }
 
-    /** Converts a request, except for its URL. */
+    /** Converts a request's headers, and checks that HTTP can carry its method and target. */
     static HttpRequest.Builder template(Request request) {
-        byte[] body = request.body();
+        if (!request.target().isEmpty() && !request.target().startsWith("/")) {
+            throw new IllegalArgumentException(
+                    "the target is '" + request.target() + "', but must begin with /");
+        }
         HttpRequest.Builder builder =
-                HttpRequest.newBuilder(URI.create("http://node" + request.target()));
+                HttpRequest.newBuilder(URI.create("http://node" + request.target()))
+                        .method(request.method(), BodyPublishers.noBody());
+        request.headers().forEach(builder::header);
+        return builder;
+    }
+
+    /** Returns a copy of the template with the body for one attempt. */
+    static HttpRequest.Builder withBody(HttpRequest.Builder template, Request request) {
+        byte[] body = request.body();
         // BodyPublishers.ofByteArray would copy a large body all at once.
-        builder.method(
-                request.method(),
+        HttpRequest.BodyPublisher publisher =
                 body.length == 0
                         ? BodyPublishers.noBody()
                         : BodyPublishers.fromPublisher(
                                 BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body)),
-                                body.length));
-        request.headers().forEach(builder::header);
-        return builder;
+                                body.length);
+        return template.copy()
+                .method(request.method(), request.isRead() ? publisher : new RevocableBody(publisher));
     }
 
     /**
@@ -103,7 +114,7 @@ final class HttpClients {
      * Compose generates, and IPv6 zone ids in RFC 6874 syntax.
      */
     static URI uri(String url, String target) throws IOException {
-        URI uri = URI.create(url.replaceFirst("(\\[[^]]*)%25", "$1%") + target);
+        URI uri = URI.create(ESCAPED_ZONE.matcher(url).replaceFirst("$1%") + target);
         if (uri.getHost() != null) {
             return uri;
         }

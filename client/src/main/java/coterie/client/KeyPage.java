@@ -1,9 +1,6 @@
 package coterie.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.databind.JsonNode;
-import java.net.URLDecoder;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
@@ -90,21 +87,17 @@ public record KeyPage(List<String> keys, @Nullable String next) {
             @Nullable String after) {
         String query =
                 "?prefix="
-                        + Request.escape(DocumentCodec.escapeKey(prefix))
+                        + Request.escape(KeyText.escape(prefix))
                         + (after == null ? "" : "&after=" + Request.escape(after));
         return Cancellation.map(
                 send.apply(Request.of("GET", path + query)),
                 response -> {
-                    JsonNode page = response.successful().json();
+                    JsonNode page = response.document();
                     PageContents<String> keys = new PageContents<>();
                     keys.isPartial = page.path("partial").asBoolean();
                     page.path("missingRegions")
                             .forEach(region -> keys.missingRegions.add(region.asText()));
-                    page.path("keys")
-                            .forEach(key ->
-                                    keys.add(
-                                            URLDecoder.decode(
-                                                    key.asText().replace("+", "%2B"), UTF_8)));
+                    page.path("keys").forEach(key -> keys.add(KeyText.unescape(key.asText())));
                     return new KeyPage(keys, page.path("next").textValue());
                 });
     }

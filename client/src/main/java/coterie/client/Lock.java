@@ -57,7 +57,7 @@ public final class Lock implements AutoCloseable {
         Map<String, String> body =
                 Map.of(
                         "owner",
-                        owner,
+                        Utf8.requireEncodable(owner),
                         "ttl",
                         ttl.toMillis() + "ms",
                         "wait",
@@ -76,7 +76,7 @@ public final class Lock implements AutoCloseable {
                 new Lock(
                         client,
                         name,
-                        response.successful().json().path("token").asLong(),
+                        response.document().path("token").asLong(),
                         ttl,
                         sentNanos));
     }

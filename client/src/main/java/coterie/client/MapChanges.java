@@ -1,10 +1,12 @@
 package coterie.client;
 
+import static coterie.client.Utf8.requireEncodable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.RawValue;
+import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -43,9 +45,19 @@ public final class MapChanges {
         return append(json.withObject("/add"), requireEncodable(field), elements);
     }
 
+    /** Like {@link #add(String, String...)}, for elements such as those of a read. */
+    public MapChanges add(String field, Collection<String> elements) {
+        return add(field, elements.toArray(String[]::new));
+    }
+
     /** Removes elements from a set, if they are present. */
     public MapChanges remove(String field, String... elements) {
         return append(json.withObject("/remove"), requireEncodable(field), elements);
+    }
+
+    /** Like {@link #remove(String, String...)}, for elements such as those of a read. */
+    public MapChanges remove(String field, Collection<String> elements) {
+        return remove(field, elements.toArray(String[]::new));
     }
 
     /**
@@ -129,11 +141,6 @@ public final class MapChanges {
             array.add(requireEncodable(string));
         }
         return this;
-    }
-
-    private static String requireEncodable(String text) {
-        Request.requireEncodable(text);
-        return text;
     }
 
     Request addTo(Request request) {

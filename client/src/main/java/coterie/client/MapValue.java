@@ -1,8 +1,12 @@
 package coterie.client;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.POJONode;
+import com.fasterxml.jackson.databind.util.RawValue;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.util.Collections;
@@ -47,6 +51,10 @@ public record MapValue(
 
     /** Returns a register's value, converted as by {@link Codec#json(Class)}. */
     public <T> Optional<T> register(String field, Class<T> type) {
+        if (registers.get(field) instanceof POJONode raw && raw.getPojo() instanceof RawValue) {
+            throw new IllegalArgumentException(
+                    "the register '" + field + "' has a number beyond the range of BigDecimal");
+        }
         return Optional.ofNullable(registers.get(field))
                 .map(json -> JsonValues.MAPPER.convertValue(json, type));
     }
@@ -57,14 +65,17 @@ public record MapValue(
     }
 
     static MapValue decode(byte[] bytes) {
-        JsonNode map;
-        try {
-            map =
-                    DocumentCodec.JSON
-                            .reader()
-                            .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-                            .without(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
-                            .readTree(bytes);
+        ObjectNode map = DocumentCodec.JSON.createObjectNode();
+        try (JsonParser parser = DocumentCodec.JSON.createParser(bytes)) {
+            parser.nextToken();
+            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+                String section = parser.currentName();
+                if (parser.nextToken() == JsonToken.START_OBJECT && section.equals("registers")) {
+                    readRegisters(parser, bytes, map.putObject(section));
+                } else {
+                    map.set(section, parser.readValueAsTree());
+                }
+            }
         } catch (IOException e) {
             throw notAMap(e);
         }
@@ -76,6 +87,23 @@ public record MapValue(
                 fields(map.path("sets"), MapValue::strings),
                 fields(map.path("registers"), json -> json),
                 strings(map.path("flags")));
+    }
+
+    /** A register with a number beyond BigDecimal stays raw JSON, which can be assigned again. */
+    private static void readRegisters(JsonParser parser, byte[] bytes, ObjectNode registers)
+            throws IOException {
+        ObjectReader reader = DocumentCodec.JSON.readerFor(JsonNode.class);
+        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            String field = parser.currentName();
+            parser.nextToken();
+            byte[] json = DocumentCodec.readEmbeddedJson(parser, bytes);
+            JsonNode exact = JsonDecoder.readExactly(reader, json);
+            if (exact != null) {
+                registers.set(field, exact);
+            } else {
+                registers.putRawValue(field, new RawValue(Utf8.decode(json)));
+            }
+        }
     }
 
     private static CoterieException notAMap(@Nullable IOException cause) {

@@ -43,7 +43,7 @@ final class PrefixDelete {
             throw new IllegalArgumentException(
                     "the prefix is empty; deleteAll() deletes every key");
         }
-        return new PrefixDelete(send, attempts, path, DocumentCodec.escapeKey(prefix)).start();
+        return new PrefixDelete(send, attempts, path, KeyText.escape(prefix)).start();
     }
 
     private CompletableFuture<Long> start() {
@@ -73,7 +73,7 @@ final class PrefixDelete {
             var unused = Threads.schedule(DeleteCursor.RETRY_PAUSE, this::deletePage);
             return;
         }
-        response.successful();
+        var unusedPage = response.document();
         if (page.has("missingRegions") && !response.wasRequestedWith("Coterie-Quorum", "local")) {
             gap = "the regions " + page.get("missingRegions") + " are unreachable";
         } else if (page.path("partial").asBoolean()) {

@@ -2,6 +2,7 @@ package coterie.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Duration;
 import java.util.Locale;
@@ -24,6 +25,15 @@ public final class PropertyChanges {
 
     private PropertyChanges(ObjectNode fields) {
         this.fields = fields;
+    }
+
+    /** Sets the fields of a JSON object, such as the result of {@link Coterie#properties}. */
+    public static PropertyChanges of(JsonNode properties) {
+        if (!(properties instanceof ObjectNode object)) {
+            throw new IllegalArgumentException(
+                    "the properties are " + properties + ", but must be a JSON object");
+        }
+        return new PropertyChanges(object.deepCopy());
     }
 
     /** Sets the number of replicas of each key, from 1 to 9. */

@@ -22,7 +22,7 @@ public final class Range {
 
     /** Selects the keys with this prefix, which begins with a collection and its {@code /}. */
     public static Range prefix(String prefix) {
-        return ALL.with("prefix", DocumentCodec.escapeKey(prefix));
+        return ALL.with("prefix", KeyText.escape(prefix));
     }
 
     /** Selects the keys in one partition, counted from 0. The bucket needs no collections. */
@@ -32,17 +32,17 @@ public final class Range {
 
     /** Sets an inclusive lower bound. */
     public Range from(String key) {
-        return with("from", DocumentCodec.escapeKey(key));
+        return with("from", KeyText.escape(key));
     }
 
     /** Sets an exclusive lower bound. */
     public Range after(String key) {
-        return with("after", DocumentCodec.escapeKey(key));
+        return with("after", KeyText.escape(key));
     }
 
     /** Sets an exclusive upper bound. */
     public Range before(String key) {
-        return with("before", DocumentCodec.escapeKey(key));
+        return with("before", KeyText.escape(key));
     }
 
     /** Reads the highest key first. */

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One page of a range read. It is not a snapshot.
  *
- * @param entries may be fewer than the limit, or none, even if more keys follow
+ * @param entries may be fewer than the limit, or none, even if more keys follow. One that cannot
+ *     be decoded throws when it is accessed, and the others remain accessible by index
  * @param next the range of the following page, or null on the last page
  */
 public record RangePage<T>(List<Versioned<T>> entries, @Nullable Range next) {
@@ -35,7 +36,8 @@ public record RangePage<T>(List<Versioned<T>> entries, @Nullable Range next) {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
                 if (token == JsonToken.START_OBJECT
                         && parser.getParsingContext().getParent().inArray()) {
-                    entries.add(decode.apply(DocumentCodec.readEntry(parser, body)));
+                    DocumentCodec.Entry entry = DocumentCodec.readEntry(parser, body);
+                    entries.addDecoded(() -> decode.apply(entry));
                 } else if (token == JsonToken.VALUE_STRING && "next".equals(parser.currentName())) {
                     next = range.remainderAfter(parser.getText());
                 } else if (token == JsonToken.VALUE_TRUE

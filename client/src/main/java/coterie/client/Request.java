@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.net.URLEncoder;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -52,16 +53,10 @@ public record Request(String method, String target, Map<String, String> headers,
                         && headers.containsKey("Coterie-Request-Id"));
     }
 
-    /** Percent-encodes a name or key for use in a path or query. */
+    /** Percent-encodes text for use in a path or query. */
     static String escape(String text) {
-        requireEncodable(text);
+        Utf8.requireEncodable(Objects.requireNonNull(text, "the bucket or lock name is null"));
         return URLEncoder.encode(text, UTF_8).replace("+", "%20").replace(".", "%2E");
-    }
-
-    static void requireEncodable(String text) {
-        if (!UTF_8.newEncoder().canEncode(text)) {
-            throw new IllegalArgumentException("'" + text + "' has an unpaired surrogate");
-        }
     }
 
     /** Omits the headers, because they may contain the access token. */

@@ -3,6 +3,7 @@ package coterie.client;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Starts a {@link Call} for each request, and holds what the calls share. */
@@ -26,6 +27,8 @@ final class RequestDispatcher {
         /** The request bypasses the connection limit, because it is a long poll or is urgent. */
         UNQUEUED
     }
+
+    private static final Pattern URL = Pattern.compile("https?://[^/?#,\\s]+(/((?!://)[^?#\\s])*)?");
 
     private static final Duration DISCOVERY_TIMEOUT = Duration.ofSeconds(10);
 
@@ -65,10 +68,11 @@ final class RequestDispatcher {
     }
 
     static void checkUrls(List<String> urls) {
-        if (urls.isEmpty()
-                || !urls.stream().allMatch(url -> url.matches("https?://[^/?#\\s]+[^?#\\s]*"))) {
+        if (urls.isEmpty() || !urls.stream().allMatch(URL.asMatchPredicate())) {
             throw new IllegalArgumentException(
-                    urls + " must be one or more URLs of the form http://HOST:PORT");
+                    urls
+                            + " must be one or more URLs of the form http://HOST:PORT"
+                            + (String.join("", urls).contains(",") ? ", each in its own string" : ""));
         }
     }
 

@@ -87,6 +87,12 @@ public final class Response {
                 ? raw
                 : new FilterInputStream(raw) {
                     @Override
+                    public int read() throws IOException {
+                        byte[] one = new byte[1];
+                        return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+                    }
+
+                    @Override
                     public int read(byte[] bytes, int from, int length) throws IOException {
                         CompletableFuture<Boolean> read = new CompletableFuture<>();
                         var unused =
@@ -145,9 +151,25 @@ public final class Response {
         return this;
     }
 
-    /** Whether this is a 404 from Coterie itself, and not from a proxy. */
+    /** The JSON object of a successful response. Another server's page must not read as empty. */
+    JsonNode document() {
+        JsonNode document = successful().json();
+        if (!document.isObject()) {
+            String detail = httpResponse.uri() + " did not return a JSON object; check the URL";
+            throw new CoterieException(status(), "http-" + status(), detail, !isRead, null);
+        }
+        return document;
+    }
+
+    /** Whether this is a node's 404 about a key, and not one about the path, or a proxy's. */
     boolean isAbsent() {
-        return status() == 404 && problem().code().equals("not-found");
+        if (status() != 404 || !problem().code().equals("not-found")) {
+            return false;
+        }
+        // The first releases name a strong key only in the detail.
+        return isMissingKey()
+                || json().has("key")
+                || problem().detail().startsWith("there is no value under ");
     }
 
     /**

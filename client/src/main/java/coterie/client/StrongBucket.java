@@ -13,8 +13,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,28 +83,33 @@ public final class StrongBucket<T> {
     public CompletableFuture<Versioned<T>> get(String key) {
         return Cancellation.map(
                 client.send(request("GET", key)),
-                response ->
-                        versioned(
-                                key,
-                                response.isAbsent()
-                                        ? null
-                                        : codec.decode(key, response.successful().body()),
-                                response));
+                response -> decode(key, response));
     }
 
-    /** Reads the keys atomically. The results are in the order of the keys. */
+    private Versioned<T> decode(String key, Response response) {
+        byte[] bytes = response.isAbsent() ? null : response.successful().body();
+        return codec.read(key, bytes, versionOf(response));
+    }
+
+    /**
+     * Reads the keys atomically. The results are in the order of the keys. One that cannot be
+     * decoded throws when it is accessed.
+     */
     public CompletableFuture<List<Versioned<T>>> snapshot(String... keys) {
-        return snapshot(client, Stream.of(keys).map(this::key).toList())
-                .thenApply(entries ->
-                        entries.stream()
-                                .map(entry ->
-                                        new Versioned<>(
-                                                entry.key(),
-                                                entry.value()
-                                                        .map(bytes ->
-                                                                codec.decode(entry.key(), bytes)),
-                                                entry.version()))
-                                .collect(Collectors.toCollection(ArrayList::new)));
+        return snapshot(List.of(keys));
+    }
+
+    /** Like {@link #snapshot(String...)}, for keys such as those of a listing. */
+    public CompletableFuture<List<Versioned<T>>> snapshot(List<String> keys) {
+        return snapshot(client, keys.stream().map(this::key).toList())
+                .thenApply(entries -> {
+                    PageContents<Versioned<T>> results = new PageContents<>();
+                    for (Versioned<byte[]> entry : entries) {
+                        byte[] bytes = entry.value().orElse(null);
+                        results.addDecoded(() -> codec.read(entry.key(), bytes, entry.version()));
+                    }
+                    return results;
+                });
     }
 
     static CompletableFuture<List<Versioned<byte[]>>> snapshot(
@@ -145,6 +148,7 @@ public final class StrongBucket<T> {
      * precondition-failed}.
      */
     public CompletableFuture<Versioned<T>> put(Versioned<T> previous, T value) {
+        RoundedReads.requireExact(previous);
         return write(conditionalRequest("PUT", previous), previous.key(), value);
     }
 
@@ -168,8 +172,9 @@ public final class StrongBucket<T> {
 
     CompletableFuture<Versioned<T>> update(
             String key, Function<Optional<T>, T> change, Executor executor) {
+        StrongBucket<T> exact = new StrongBucket<>(client, name, codec.forUpdate(), expiry);
         return RetryPauses.retryConflicts(() ->
-                get(key).thenComposeAsync(
+                exact.get(key).thenComposeAsync(
                                 current -> put(current, change.apply(current.value())), executor));
     }
 
@@ -189,10 +194,8 @@ public final class StrongBucket<T> {
     }
 
     private Versioned<T> decodeEntry(DocumentCodec.Entry entry) {
-        return new Versioned<>(
-                entry.key(),
-                entry.values().stream().findFirst().map(bytes -> codec.decode(entry.key(), bytes)),
-                entry.version());
+        byte[] bytes = entry.values().isEmpty() ? null : entry.values().get(0);
+        return codec.read(entry.key(), bytes, entry.version());
     }
 
     /**
@@ -235,14 +238,7 @@ public final class StrongBucket<T> {
                 client::sendLongPoll,
                 request("GET", previous.key()),
                 previous,
-                response ->
-                        versioned(
-                                previous.key(),
-                                response.isAbsent()
-                                        ? null
-                                        : codec.decode(
-                                                previous.key(), response.successful().body()),
-                                response));
+                response -> decode(previous.key(), response));
     }
 
     /** Returns a view of this bucket whose methods wait for their result. */
@@ -268,7 +264,7 @@ public final class StrongBucket<T> {
                         : expiry.addTo(request)
                                 .withBody(
                                         codec.contentType(),
-                                        codec.encode(Objects.requireNonNull(value)));
+                                        codec.encode(Objects.requireNonNull(value, "the value is null")));
         return client.send(completeRequest.with("Coterie-Request-Id", UUID.randomUUID().toString()))
                 .thenApply(response ->
                         versioned(
@@ -280,21 +276,24 @@ public final class StrongBucket<T> {
     }
 
     private Versioned<T> versioned(String key, @Nullable T value, Response response) {
+        return new Versioned<>(key, Optional.ofNullable(value), versionOf(response));
+    }
+
+    private static @Nullable String versionOf(Response response) {
         // A proxy may have turned the ETag into a weak one, with the prefix W/.
         String tag = response.header("ETag");
-        return new Versioned<>(
-                key, Optional.ofNullable(value), tag == null ? null : tag.replaceAll("^W/|\"", ""));
+        return tag == null ? null : tag.substring(tag.startsWith("W/") ? 2 : 0).replace("\"", "");
     }
 
     private Request request(String method, String key) {
-        return Request.of(method, path + "/" + Request.escape(key));
+        return Request.of(method, path + "/" + KeyText.escapeForPath(key));
     }
 
     ObjectNode newJsonEntry(String key) {
         return DocumentCodec.JSON
                 .createObjectNode()
                 .put("bucket", name)
-                .put("key", DocumentCodec.escapeKey(key));
+                .put("key", KeyText.escape(key));
     }
 
     Codec<T> codec() {

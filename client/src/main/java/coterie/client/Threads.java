@@ -54,6 +54,11 @@ final class Threads {
 
     private static final ScheduledThreadPoolExecutor TIMER = timer();
 
+    /** At most the shortest delay of a hedge. It affects only CPU time. */
+    private static final long EARLIEST_TASK_MILLIS = 50;
+
+    private static volatile Future<?> earliestTask = CompletableFuture.completedFuture(null);
+
     private Threads() {}
 
     static ThreadFactory daemonFactory(String name) {
@@ -97,6 +102,11 @@ final class Threads {
 
     /** Runs a task after a delay. The task must not block. */
     static Future<?> schedule(Duration delay, Runnable task) {
+        // A task that becomes the earliest wakes the timer's thread, as each request's would. This
+        // empty one is earlier, so the thread wakes once for many requests.
+        if (earliestTask.isDone()) {
+            earliestTask = TIMER.schedule(() -> {}, EARLIEST_TASK_MILLIS, TimeUnit.MILLISECONDS);
+        }
         return TIMER.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
     }
 

@@ -24,6 +24,7 @@ public final class Transaction {
 
     /** Adds a write of a key that must still have the previously read version. */
     public <T> Transaction put(StrongBucket<T> bucket, Versioned<T> previous, T value) {
+        RoundedReads.requireExact(previous);
         return write(bucket, previous, bucket.codec().encode(value));
     }
 
@@ -71,6 +72,6 @@ public final class Transaction {
         return (commitAttempts++ > 0
                         ? client.send(request, RequestDispatcher.Mode.SENT_BEFORE)
                         : client.send(request))
-                .thenApply(response -> response.successful().json().path("version").asText());
+                .thenApply(response -> response.document().path("version").asText());
     }
 }

@@ -52,13 +52,16 @@ public final class TransactionScope {
 
     /** Returns the key's value, or empty if it has none. */
     public <T> Optional<T> get(StrongKey<T> key) {
-        return writeSet.getOrDefault(key, requireSnapshotEntry(key).value())
-                .map(bytes -> key.bucket().codec().decode(key.key(), bytes));
+        Versioned<byte[]> read = requireSnapshotEntry(key);
+        Codec<T> codec = key.bucket().codec().forUpdate();
+        return writeSet.getOrDefault(key, read.value())
+                .map(bytes ->
+                        codec.decode(key.key(), bytes, rounding -> RoundedReads.add(read, rounding)));
     }
 
     /** Sets the key's value. */
     public <T> void put(StrongKey<T> key, T value) {
-        var unused = requireSnapshotEntry(key);
+        RoundedReads.requireExact(requireSnapshotEntry(key));
         writeSet.put(key, Optional.of(key.bucket().codec().encode(value)));
         bucketsByKey.put(key, key.bucket());
     }

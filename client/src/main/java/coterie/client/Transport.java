@@ -4,6 +4,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodySubscribers;
@@ -141,6 +142,10 @@ final class Transport {
                                             BodySubscribers.ofByteArray(),
                                             ByteArrayInputStream::new));
         } catch (InterruptedException e) {
+            if (request.bodyPublisher().orElse(null) instanceof RevocableBody body
+                    && body.tryRevoke()) {
+                throw new HttpConnectTimeoutException("the request was not sent in time");
+            }
             TimeoutException timeoutFailure = new TimeoutException();
             timeoutFailure.initCause(e);
             throw timeoutFailure;

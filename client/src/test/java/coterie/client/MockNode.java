@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +24,7 @@ final class MockNode implements AutoCloseable {
     /**
      * @param line the method and the path
      */
-    record Received(String line, Headers headers) {}
+    record Received(String line, URI target, Headers headers) {}
 
     final Queue<Received> received = new ConcurrentLinkedQueue<>();
     final Map<String, String> documents =
@@ -31,6 +32,7 @@ final class MockNode implements AutoCloseable {
     final Map<String, String> headers =
             new ConcurrentHashMap<>(Map.of("Coterie-Region", "home", "Coterie-Context", "seen"));
     final CompletableFuture<Void> resumed = new CompletableFuture<>();
+    volatile int status = 200;
     volatile Predicate<String> holds = line -> false;
     volatile Predicate<String> drops = line -> false;
 
@@ -61,14 +63,14 @@ final class MockNode implements AutoCloseable {
             String path = exchange.getRequestURI().getPath();
             String line = exchange.getRequestMethod() + " " + path;
             exchange.getRequestBody().readAllBytes();
-            received.add(new Received(line, exchange.getRequestHeaders()));
+            received.add(new Received(line, exchange.getRequestURI(), exchange.getRequestHeaders()));
             if (holds.test(line)) {
                 resumed.join();
             }
             if (!drops.test(line)) {
                 byte[] body = documents.getOrDefault(path, "").replace('\'', '"').getBytes(UTF_8);
                 headers.forEach(exchange.getResponseHeaders()::set);
-                exchange.sendResponseHeaders(200, body.length == 0 ? -1 : body.length);
+                exchange.sendResponseHeaders(status, body.length == 0 ? -1 : body.length);
                 exchange.getResponseBody().write(body);
             }
         }

@@ -127,6 +127,7 @@ class ResendTest {
 
     @Test
     void theRenewalAndTheReleaseOfALockAreResent() {
+        node.documents.put("/v1/locks/l", "{'token':1}");
         Lock lock = client.lock("l", "ann", Duration.ofHours(1)).join();
         dropFirstWrite();
         lock.renew().join();

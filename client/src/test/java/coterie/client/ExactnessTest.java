@@ -1,0 +1,185 @@
+package coterie.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Nothing is silently changed or taken for absent. */
+class ExactnessTest {
+    private static final String AMOUNT = "1234.123456789012345678";
+    private static final String NOT_FOUND = "{'type':'urn:coterie:problem:not-found',";
+
+    record Numbers(double d, Float f, int i, Long l, short s, BigInteger b, BigDecimal exact) {}
+
+    @AutoClose private final MockNode node = new MockNode();
+
+    @AutoClose
+    private final Coterie client = Coterie.builder(node.url()).timeout(Duration.ofDays(1)).build();
+
+    private final Bucket<Numbers> bucket = client.bucket("b", Codec.json(Numbers.class), (a, b) -> a);
+    private final StrongBucket<Numbers> strong = client.strongBucket("b", Codec.json(Numbers.class));
+
+    ExactnessTest() throws IOException {}
+
+    private void store(String json) {
+        node.documents.put("/v1/kv/b/k", json);
+        node.documents.put("/v1/strong/b/k", json);
+        node.documents.put("/v1/snapshot", "{'keys':[{'json':" + json + "}]}");
+    }
+
+    private static void assertAllFail(String message, CompletableFuture<?>... calls) {
+        assertThat(calls)
+                .allSatisfy(call -> assertThatThrownBy(call::join).hasMessageContaining(message));
+    }
+
+    @Test
+    void onlyA404AboutTheKeyMeansAbsent() {
+        node.status = 404;
+        store(NOT_FOUND + "'detail':'there is no path'}");
+        Versioned<Numbers> seen = new Versioned<>("k", Optional.empty(), null);
+        assertAllFail(
+                "there is no path",
+                bucket.get("k"),
+                bucket.expiresAt("k"),
+                bucket.touch("k", Duration.ofDays(1)),
+                strong.get("k"),
+                client.maps("b").get("k"));
+        assertAllFail("there is no path", bucket.watch(seen), strong.watch(seen));
+
+        for (String field : List.of("'key':'k'}", "'detail':'there is no value under b/k'}")) {
+            store(NOT_FOUND + field);
+            assertThat(strong.get("k").join().value()).isEmpty();
+        }
+    }
+
+    @Test
+    void anotherServersPageIsNotAnEmptyResult() {
+        assertAllFail(
+                "check the URL",
+                bucket.keys("", null),
+                bucket.deleteAll(),
+                client.properties("other"),
+                client.transaction().commit(),
+                client.lock("l", "ann", Duration.ofHours(1)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "'d':" + AMOUNT, "'d':9007199254740993", "'d':1e999", "'f':0.123456789",
+                "'i':1.5", "'l':1.5", "'s':1.5", "'b':1.5"
+            })
+    void aRoundedNumberIsReadButNotWrittenBack(String field) {
+        store("{" + field + "}");
+        String message = "'k': " + field.substring(4) + " at /";
+        Versioned<Numbers> seen = strong.get("k").join();
+        Numbers value = seen.value().orElseThrow();
+        StrongKey<Numbers> key = strong.key("k");
+
+        assertAllFail(
+                message,
+                bucket.update("k", Optional::orElseThrow),
+                strong.update("k", Optional::orElseThrow),
+                client.transact(List.of(key), tx -> tx.put(key, tx.get(key).orElseThrow())));
+        assertThatThrownBy(() -> client.batch().put(bucket, seen, value))
+                .hasMessageContaining(message);
+        assertThatThrownBy(() -> client.transaction().put(strong, seen, value))
+                .hasMessageContaining(message);
+        assertThat(node.count("PUT")).isZero();
+    }
+
+    @Test
+    void anUpdateKeepsTheNumbersThatItsTypeCanHold() {
+        store("{'d':1.50,'f':0.1,'i':2.0,'l':1e3,'exact':" + AMOUNT + "}");
+        for (Class<?> type : List.of(Numbers.class, Map.class, JsonNode.class)) {
+            assertThat(rewrite(Codec.json(type))).asString().contains(AMOUNT);
+        }
+        Object read = client.strongBucket("b", Codec.json(Object.class)).get("k").join().value();
+        assertThat(read).asString().contains("exact=" + Double.valueOf(AMOUNT));
+    }
+
+    private <T> byte[] rewrite(Codec<T> codec) {
+        client.bucket("b", codec, (a, b) -> a).update("k", Optional::orElseThrow).join();
+        var written = client.strongBucket("b", codec).update("k", Optional::orElseThrow).join();
+        return codec.encode(written.value().orElseThrow());
+    }
+
+    @Test
+    void aSecondDocumentIsAnError() {
+        store("{} {}");
+        assertAllFail("a second JSON document", bucket.get("k"), strong.get("k"));
+    }
+
+    @Test
+    void invalidTextIsNotReplaced() throws IOException {
+        byte[] overlong = {'"', (byte) 0xC0, (byte) 0x80, '"'};
+        for (Codec<String> codec : List.of(Codec.TEXT, Codec.json(String.class))) {
+            assertThatThrownBy(() -> codec.decoder().apply(overlong))
+                    .hasMessage("invalid UTF-8 at byte 1");
+            assertThat(codec.decoder().apply(codec.encode("\uFFFD😀"))).isEqualTo("\uFFFD😀");
+        }
+        assertThatThrownBy(() -> Codec.TEXT.encode("a\uD800")).hasMessageContaining("index 1");
+    }
+
+    @Test
+    void aBadValueFailsOnlyItsEntry() {
+        String page = "{'entries':[{'key':'bad','text':'x'},{'key':'good','json':{}}]}";
+        List.of("/v1/kv/b", "/v1/snapshot").forEach(path -> node.documents.put(path, page));
+        for (List<Versioned<Numbers>> entries :
+                List.of(
+                        bucket.range(Range.partition(0)).join().entries(),
+                        strong.snapshot("bad", "good").join())) {
+            assertThatThrownBy(() -> entries.get(0)).hasMessageContaining("'bad'");
+            assertThat(entries.get(1).value()).isPresent();
+        }
+    }
+
+    @Test
+    void anOddNumberFailsOnlyItsRegister() {
+        store("{'registers':{'odd':1e99999999999,'price':1.50},'flags':['f']}");
+        MapValue map = client.maps("b").get("k").join();
+        assertThat(map.flag("f")).isTrue();
+        assertThat(map.register("price", BigDecimal.class)).contains(new BigDecimal("1.50"));
+        assertThat(map.registers().get("odd")).hasToString("1e99999999999");
+        assertThatThrownBy(() -> map.register("odd", Double.class)).hasMessageContaining("'odd'");
+    }
+
+    @Test
+    void aListedKeyThatIsNotUtf8CanBePassedBack() {
+        String listed = "%FF+%2525💀%C3";
+        node.documents.put("/v1/kv/b", "{'keys':['" + listed + "']}");
+        String key = bucket.keys("", null).join().keys().get(0);
+        strong.delete(key).join();
+        assertThat(node.received)
+                .extracting(request -> request.target().toString())
+                .contains("/v1/strong/b/%FF%2B%2525%F0%9F%92%80%C3");
+        assertThat(strong.newJsonEntry(key).path("key").asText()).isEqualTo(listed);
+    }
+
+    @Test
+    void aWrongArgumentIsNamed() {
+        for (String key : List.of("\uD800", "\uDCC3\uDCA9")) {
+            assertThatThrownBy(() -> strong.snapshot(key).join()).hasMessageContaining("surrogate");
+        }
+        assertThatThrownBy(() -> bucket.get(null).join()).hasMessage("the key or prefix is null");
+        assertThatThrownBy(() -> Coterie.of(node.url() + "," + node.url()))
+                .hasMessageContaining("each in its own string");
+        assertThatThrownBy(() -> Coterie.builder(node.url()).timeout(Duration.ZERO))
+                .hasMessageContaining("must be positive");
+        assertThatThrownBy(() -> HttpClients.template(Request.of("GET", "v1/node")))
+                .hasMessageContaining("must begin with /");
+    }
+}
