@@ -158,7 +158,7 @@ class AsyncKeys(ABC, Generic[T]):
         timeout: Duration | None = None,
     ) -> AsyncIterator[ChangePage[T]]:
         """Yields the feed's pages after a cursor, "start" or "now". Without `follow`, it ends once it has caught up."""
-        sender, wait = self._sender.within(timeout), 0
+        sender, wait = self._sender.without(*CONSISTENCY).within(timeout), 0
         if not require("since", since, str, "a page's cursor, 'start' or 'now'"):
             raise ValueError("since is empty, but must be a page's cursor, 'start' or 'now'")
         selection = _bounds(prefix=prefix) | {

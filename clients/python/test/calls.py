@@ -23,7 +23,7 @@ client = Coterie(*URLS, timeout=60)
 class Calls(TestCase):
     def setUp(self) -> None:
         self.name = str(uuid4())
-        self.plain: Bucket[Any] = client.bucket(self.name + "@", max)
+        self.plain: Bucket[Any] = client.bucket(self.name + "@", max, options=Options(w="all"))
         self.strong: StrongBucket[Any] = client.strong_bucket(self.name + "@")
 
     def test_both_clients_have_the_same_parameters(self) -> None:
