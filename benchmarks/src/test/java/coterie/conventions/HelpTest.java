@@ -87,7 +87,8 @@ class HelpTest {
         String[] arguments = example[0].split(" ", -1);
         List<String> path = commandPath(command);
         assertThat(List.of(arguments).subList(0, path.size())).isEqualTo(path);
-        assertThatCode(() -> Main.commands().parseArgs(arguments)).doesNotThrowAnyException();
+        CommandLine main = command.getCommandSpec().root().commandLine();
+        assertThatCode(() -> main.parseArgs(arguments)).doesNotThrowAnyException();
     }
 
     @Test

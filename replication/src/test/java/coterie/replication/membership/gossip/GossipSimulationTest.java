@@ -43,8 +43,15 @@ class GossipSimulationTest {
         return (double) nanos / SECOND;
     }
 
+    @Test
+    @Tag("long")
+    @Tag("consensus")
+    void thousandNodesDetectAFailureAtTenPercentLoss() {
+        thousandNodesDetectAFailureInTimeWithoutFalsePositives(0.1, 5, 5_000);
+    }
+
     @ParameterizedTest(name = "{0} of the messages lost")
-    @CsvSource({"0, 2.5, 80", "0.01, 3, 100", "0.1, 5, 5000"})
+    @CsvSource({"0, 2.5, 80", "0.01, 3, 100"})
     @Tag("ci")
     void thousandNodesDetectAFailureInTimeWithoutFalsePositives(
             double lossRate, double maxMessagesPerSecond, double maxBytesPerSecond) {
