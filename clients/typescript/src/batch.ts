@@ -1,6 +1,7 @@
 import { invalid, nonEmpty, record } from "./arguments.js";
 import { type BatchResult, BatchSender, type Item } from "./batch-sender.js";
 import { Bucket } from "./buckets.js";
+import { withOutcome } from "./errors.js";
 import { type Expiry, expiryFields } from "./expiry.js";
 import { isVersioned, requireVersioned, type Versioned } from "./keys.js";
 import { effectiveChanges, MapBucket, type MapChanges, type MapUpdateOptions, requestId } from "./maps.js";
@@ -66,10 +67,11 @@ export class Batch {
     return new BatchSender(this.scope.begin(options)).send([...this.items]);
   }
 
-  /** Like `send`, but throws the first failure. The other requests may have taken effect. */
+  /** Like `send`, but throws the first failure. Its `mayHaveApplied` is about the whole batch. */
   async sendOrFail(options?: CallOptions): Promise<BatchResult[]> {
     const results = await this.send(options);
-    for (const { error } of results) if (error) throw error;
+    const hasWritten = results.some(({ error }, index) => error?.mayHaveApplied ?? !this.items[index]?.isRead);
+    for (const { error } of results) if (error) throw withOutcome(error, hasWritten);
     return results;
   }
 

@@ -1,7 +1,6 @@
 import { invalid, record, rejectUnknown, requireFunction, requireIntegers } from "./arguments.js";
 import { Batch } from "./batch.js";
 import { Bucket, StrongBucket } from "./buckets.js";
-import { asUnknown } from "./errors.js";
 import { segment } from "./escaping.js";
 import { type Fetch, fetchConnector, type HeaderFields, httpConnector, type TlsOptions } from "./http.js";
 import { Lock, type LockOptions } from "./locks.js";
@@ -152,11 +151,7 @@ export class Coterie {
   }
 
   /** Changes up to 128 strong keys atomically. `body` runs again after a conflict. If it throws, nothing changes. */
-  async transact<R>(
-    keys: readonly AnyKey[],
-    body: (tx: Transaction) => R | Promise<R>,
-    options?: CallOptions,
-  ): Promise<R> {
+  async transact<R>(keys: readonly AnyKey[], body: (tx: Transaction) => R, options?: CallOptions): Promise<Awaited<R>> {
     return transact(this.scope.begin(options), keys, body);
   }
 
@@ -166,12 +161,12 @@ export class Coterie {
   }
 
   /** Holds a lock while `body` runs, and throws afterwards if it was lost meanwhile. */
-  async withLock<R>(name: string, body: (lock: Lock) => R | Promise<R>, options?: LockOptions): Promise<R> {
+  async withLock<R>(name: string, body: (lock: Lock) => R, options?: LockOptions): Promise<Awaited<R>> {
     requireFunction("the lock's body", body);
     const lock = await this.lock(name, options);
     try {
       const result = await body(lock);
-      if (!lock.isHeld && lock.signal.aborted) throw asUnknown(lock.signal.reason);
+      lock.throwIfLost();
       return result;
     } finally {
       // The lock expires by itself, and a failure here would hide the outcome of `body`.
@@ -180,13 +175,13 @@ export class Coterie {
   }
 
   async properties(bucket: string, options?: CallOptions): Promise<BucketProperties> {
-    return this.scope.begin(options).json({ method: "GET", target: propertiesPath(bucket) });
+    return this.scope.begin(options).json<BucketProperties>({ method: "GET", target: propertiesPath(bucket) }, "n");
   }
 
   /** Changes the named properties, and returns all of them. */
   async updateProperties(bucket: string, changes: PropertyChanges, options?: CallOptions): Promise<BucketProperties> {
     const request = jsonRequest("PATCH", propertiesPath(bucket), record(changes, "the changes argument"));
-    return this.scope.begin(options).json(request);
+    return this.scope.begin(options).json<BucketProperties>(request, "n");
   }
 
   /** Restores the default properties, and keeps the keys. */

@@ -7,7 +7,7 @@ import type { HeaderFields, Reply } from "./http.js";
 import { deletePages, type KeyPage, keyPage, paginate, type RangeOptions, rangePages } from "./listings.js";
 import { inexactIn, noteInexact } from "./numbers.js";
 import type { CallOptions, Scope } from "./scope.js";
-import type { Request } from "./transport.js";
+import { RETRY_PAUSE_MS, type Request } from "./transport.js";
 import { text } from "./values.js";
 
 /**
@@ -90,7 +90,8 @@ export abstract class Keys<T> {
     const name = isVersioned(key) ? key.key : key;
     const write = { method: "DELETE", target: this.target(name) };
     const reply = await (isVersioned(key) ? this.replace(scope, write, key.version) : this.replaceAll(scope, write));
-    return this.written(name, undefined, reply);
+    // The version of a strong delete would not match as a condition.
+    return this.written(name, undefined, this.isStrong ? undefined : reply);
   }
 
   /** Returns the number of deleted keys. It is not atomic, and a concurrent write survives. */
@@ -161,13 +162,14 @@ export abstract class Keys<T> {
     const { prefix = "", part, pageSize: limit, ...call } = record(options);
     const scope = this.scope.begin(call);
     const selection = query({ strong: this.isStrong, prefix: escapeKey("prefix", prefix) || undefined, part, limit });
-    let page = { events: [] as Entry[], cursor: nonEmpty("the cursor", since), caughtUp: false };
-    for (;;) {
-      const waitMs = page.caughtUp ? LONG_POLL_MS : 0;
+    let cursor = nonEmpty("the cursor", since);
+    for (let waitMs = 0; ; ) {
       const target = `/v1/changes/${this.escapedName}?${selection}&wait=${waitMs}ms`;
       // A cursor can be too long for the request line.
-      const reply = await scope.send({ method: "GET", target, headers: { "last-event-id": page.cursor }, waitMs });
-      page = parseDocument(text.decode(reply.body));
+      const request = { method: "GET", target, headers: { "last-event-id": cursor }, waitMs };
+      const page = await scope.json<{ events: Entry[]; cursor: string; caughtUp: boolean }>(request, "cursor");
+      // A long wait would delay the news that the consumer has caught up.
+      [cursor, waitMs] = [page.cursor, page.caughtUp ? LONG_POLL_MS : RETRY_PAUSE_MS];
       yield { ...page, events: page.events.map((entry) => this.fromEntry(entry)) };
     }
   }
@@ -275,7 +277,7 @@ export abstract class Keys<T> {
   async mayResend(scope: Scope): Promise<boolean> {
     // The write holds a connection, so waiting for another one could deadlock.
     const read = { method: "GET", target: `/v1/buckets/${this.escapedName}`, waitMs: 0 };
-    return this.allowsResends && (await scope.json<{ conflict: string }>(read)).conflict === "siblings";
+    return this.allowsResends && (await scope.json<{ conflict: string }>(read, "conflict")).conflict === "siblings";
   }
 
   /** Returns nothing unless R primaries responded. The node then does the read, and the write is not resent. */

@@ -1,11 +1,10 @@
 // The requests that go through a bucket page by page.
 import { record, requireIntegers } from "./arguments.js";
-import { type Entry, parseDocument } from "./documents.js";
+import type { Entry } from "./documents.js";
 import { asUnknown, CoterieError, isTransient } from "./errors.js";
 import { escapeKey, query, unescapeKey } from "./escaping.js";
 import type { CallOptions, Scope } from "./scope.js";
 import { RETRY_PAUSE_MS } from "./transport.js";
-import { text } from "./values.js";
 
 interface Page<K> {
   keys: K[];
@@ -40,8 +39,7 @@ async function readPage<K>(scope: Scope, path: string, parameters: Query): Promi
   // Listings have no sessions, but a majority has the keys that a session wrote.
   const { "coterie-consistency": consistency, "coterie-r": r = "quorum" } = scope.headers;
   const listing = consistency === "session" ? scope.without("coterie-consistency").with({ "coterie-r": r }) : scope;
-  const reply = await listing.send({ method: "GET", target: `${path}?${query(parameters)}` });
-  return parseDocument(text.decode(reply.body));
+  return listing.json<Page<K>>({ method: "GET", target: `${path}?${query(parameters)}` }, "keys");
 }
 
 export async function keyPage(
@@ -51,9 +49,13 @@ export async function keyPage(
   after?: string,
   limit = 1000,
 ): Promise<KeyPage> {
-  const parameters = { prefix: escapeKey("the prefix", prefix), limit, after: after || undefined };
+  const parameters = {
+    prefix: escapeKey("the prefix", prefix),
+    limit,
+    after: escapeKey("after", after ?? "") || undefined,
+  };
   const page = await readPage<string>(scope, path, parameters);
-  return { ...page, keys: page.keys.map(unescapeKey) };
+  return { ...page, keys: page.keys.map(unescapeKey), ...(page.next && { next: unescapeKey(page.next) }) };
 }
 
 /** Logs a warning if a page is incomplete. */
@@ -101,7 +103,7 @@ export async function deletePages(scope: Scope, path: string, selection: Query):
   for (;;) {
     try {
       const target = `${path}?${query({ ...selection, after })}`;
-      const page = await scope.json<Page<never> & { deleted: number }>({ method: "DELETE", target });
+      const page = await scope.json<Page<never> & { deleted: number }>({ method: "DELETE", target }, "deleted");
       [deleted, failures, after] = [deleted + page.deleted, 0, page.next];
       if (page.missingRegions && scope.headers["coterie-quorum"] !== "local") {
         gap = `the regions ${page.missingRegions.join(", ")} are unreachable`;

@@ -24,7 +24,10 @@ const RENEWALS_PER_TTL = 3;
 
 const pathOf = (name: string) => `/v1/locks/${segment("the lock name", name)}`;
 
-/** A lock that renews itself. A process can pause until after its lease, so write through `fenced()`. */
+/**
+ * A lock that renews itself, and keeps the process running until it is released or lost.
+ * A process can pause until after its lease, so write through `fenced()`.
+ */
 export class Lock {
   private readonly loss = new AbortController();
   private readonly end = new AbortController();
@@ -56,7 +59,7 @@ export class Lock {
       const request = jsonRequest("POST", pathOf(name), { owner, ttl: `${ttlMs}ms`, wait: `${wait}ms` });
       let lock: Lock | undefined;
       try {
-        const { token } = await scope.json<{ token: number }>({ ...request, waitMs: wait || undefined });
+        const { token } = await scope.json<{ token: number }>({ ...request, waitMs: wait || undefined }, "token");
         lock = new Lock(client, scope.begin({}), name, token, ttlMs, sentAt);
         // After a long wait, it is unknown how much of the lease is left.
         if (performance.now() - sentAt > ttlMs / RENEWALS_PER_TTL) await lock.renew(scope);
@@ -87,14 +90,20 @@ export class Lock {
     await scope.send({ method: "DELETE", target: `${pathOf(this.name)}?token=${this.token}`, resend: true, waitMs: 0 });
   }
 
+  /** @internal The holder's writes may have taken effect. */
+  throwIfLost(): void {
+    if (!this.isHeld && this.signal.aborted) throw asUnknown(this.signal.reason);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
+    this.throwIfLost();
     if (this.isHeld) await this.release();
   }
 
   private async renew(scope: Scope, timeoutMs?: number): Promise<void> {
     const sentAt = performance.now();
     const request = jsonRequest("PUT", pathOf(this.name), { token: this.token });
-    await scope.send({ ...request, resend: true, waitMs: 0, timeoutMs });
+    await scope.json<{ token: number }>({ ...request, resend: true, waitMs: 0, timeoutMs }, "token");
     this.leasedAt = sentAt;
   }
 
@@ -112,8 +121,8 @@ export class Lock {
         (error) => (error instanceof ConflictError ? this.lose(error) : this.schedule(backoffMs(1))),
       );
     clearTimeout(this.expiry);
-    this.expiry = setTimeout(() => this.expire(), this.ttlMs - ageMs).unref();
-    this.renewal = setTimeout(renew, Math.max(intervalMs - ageMs, minPauseMs)).unref();
+    this.expiry = setTimeout(() => this.expire(), this.ttlMs - ageMs);
+    this.renewal = setTimeout(renew, Math.max(intervalMs - ageMs, minPauseMs));
   }
 
   private expire(): void {

@@ -4,7 +4,7 @@ import { failOnAccess, parseDocument, type Sibling } from "./documents.js";
 import { ConflictError } from "./errors.js";
 import { splitExpiry, type WriteOptions } from "./expiry.js";
 import { CONTEXT, isVersioned, Keys, REQUEST_ID, type Versioned } from "./keys.js";
-import { inexactIn, inexactNumbers, noteInexact } from "./numbers.js";
+import { inexactIn, inexactNumbers, markParsed, noteInexact } from "./numbers.js";
 import { jsonRequest } from "./scope.js";
 import { json, rejectRounded, text } from "./values.js";
 
@@ -44,7 +44,7 @@ export function requestId(once: boolean | string = false): string | undefined {
 /** Checks the changes, and drops the removals if `seen` found no map. Returns nothing if no change is left. */
 export function effectiveChanges(changes: MapChanges, seen?: Versioned<MapValue>): MapChanges | undefined {
   const { remove, disable, clear, ...others } = record(changes, "the changes argument");
-  const { increment, add, assign, enable, force, ...unknown }: MapChanges & { force?: unknown } = others;
+  const { increment, add, assign, enable, ...unknown } = others;
   rejectUnknown(unknown, "map operation");
   if (!seen) return changes;
   if (!isVersioned(seen)) throw invalid("seen", seen, "the result of a read");
@@ -85,7 +85,8 @@ export class MapBucket extends Keys<MapValue> {
     const map = { counters: {}, sets: {}, registers: {}, flags: [], ...JSON.parse(source) };
     const inexact = inexactNumbers(source);
     if (inexact.length === 0) return map;
-    for (const holder of [body, map.registers]) noteInexact(holder, inexact);
+    noteInexact(body, inexact);
+    markParsed(map.registers, inexact);
     const unparsed = parseDocument<Record<string, Record<string, string>>>(source, (_name, depth) => depth === 2);
     for (const section of ["counters", "registers"]) {
       for (const [name, field] of Object.entries(unparsed[section] ?? {})) {

@@ -16,14 +16,22 @@ export function inexactNumbers(source: string): string[] {
   );
 }
 
-/** The inexact numbers behind the results of reads, and behind the objects in their values. */
+/** The inexact numbers behind the bodies, values and results of reads. */
 const origins = new WeakMap<object, string[]>();
 
 export function noteInexact(holder: unknown, numbers: string[]): void {
   if (numbers.length > 0 && typeof holder === "object" && holder) origins.set(holder, numbers);
 }
 
-export const inexactIn = (holder: unknown) => origins.get(holder as object);
+/** Unlike an entry in `origins`, this property survives `{ ...value }`. JSON and `Object.keys` ignore it. */
+const INEXACT = Symbol("inexact numbers");
+
+export function markParsed(value: unknown, numbers: string[]): unknown {
+  return typeof value === "object" && value ? Object.assign(value, { [INEXACT]: numbers }) : value;
+}
+
+export const inexactIn = (holder: unknown) =>
+  origins.get(holder as object) ?? (holder as { [INEXACT]?: string[] } | null)?.[INEXACT];
 
 /** Returns one of `numbers` that a JSON text has only in its rounded form. */
 export function findRounded(source: string, numbers: string[]): string | undefined {

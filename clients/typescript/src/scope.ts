@@ -1,6 +1,7 @@
 import { invalid, record, rejectUnknown, requireIntegers } from "./arguments.js";
 import { Deadline } from "./deadline.js";
-import { hasCode } from "./errors.js";
+import { parseDocument } from "./documents.js";
+import { CoterieError, hasCode } from "./errors.js";
 import type { HeaderFields, Reply } from "./http.js";
 import type { Request, Transport } from "./transport.js";
 import { json, text } from "./values.js";
@@ -60,9 +61,23 @@ export class Scope {
     return this.transport.send(request, this.headers, this.deadline);
   }
 
-  /** For a response without stored values. */
-  async json<T>(request: Request): Promise<T> {
-    return JSON.parse(text.decode((await this.send(request)).body));
+  /** The required field tells the node's document from a proxy's page. */
+  async json<T>(request: Request, required: keyof T & string): Promise<T> {
+    const { status, body } = await this.send(request);
+    try {
+      const document = parseDocument<T>(text.decode(body));
+      if (document[required] === undefined) throw new SyntaxError(`it has no '${required}'`);
+      return document;
+    } catch (cause) {
+      const isWrite = request.method !== "GET" && !request.isRead;
+      throw new CoterieError(
+        `http-${status}`,
+        `the response is not a Coterie document: ${cause}`,
+        status,
+        isWrite,
+        cause,
+      );
+    }
   }
 
   /** Repeats `prepare` and the conditional write that it returns, until the condition holds. */

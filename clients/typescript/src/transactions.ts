@@ -1,12 +1,11 @@
 import { randomUUID } from "node:crypto";
 import { invalid, requireFunction } from "./arguments.js";
 import { StrongBucket, type StrongKey } from "./buckets.js";
-import { type Entry, parseDocument, type Sibling, siblingsOf } from "./documents.js";
+import { type Entry, type Sibling, siblingsOf } from "./documents.js";
 import type { Expiry } from "./expiry.js";
 import type { Versioned } from "./keys.js";
 import { FENCE } from "./locks.js";
 import { jsonRequest, type Scope } from "./scope.js";
-import { text } from "./values.js";
 
 // biome-ignore lint/suspicious/noExplicitAny: a bucket both takes and returns its values, so `unknown` matches none.
 export type AnyKey = StrongKey<any>;
@@ -47,8 +46,7 @@ async function read(scope: Scope, keys: readonly AnyKey[]): Promise<Map<string, 
   const distinct = new Map(keys.map((key) => [idOf(key), key.bucket.keyFields(key.key)]));
   if (distinct.size === 0) return new Map();
   const request = jsonRequest("POST", "/v1/snapshot", { keys: [...distinct.values()] });
-  const reply = await scope.send({ ...request, isRead: true });
-  const entries = parseDocument<{ keys: Entry[] }>(text.decode(reply.body)).keys;
+  const entries = (await scope.json<{ keys: Entry[] }>({ ...request, isRead: true }, "keys")).keys;
   return new Map([...distinct.keys()].map((id, index) => [id, { read: entries[index] as Entry }]));
 }
 
@@ -63,19 +61,17 @@ export async function snapshot<K extends readonly AnyKey[]>(scope: Scope, keys: 
   return keys.map((key) => key.bucket.fromEntry(slotOf(slots, key).read)) as Snapshot<K>;
 }
 
-export function transact<R>(
-  base: Scope,
-  keys: readonly AnyKey[],
-  body: (tx: Transaction) => R | Promise<R>,
-): Promise<R> {
+export function transact<R>(base: Scope, keys: readonly AnyKey[], body: (tx: Transaction) => R): Promise<Awaited<R>> {
   const scope = scopeOf(base, keys);
   requireFunction("the transaction's body", body);
   return scope.retryConflicts(async () => {
     // A snapshot takes no fencing token. The commit carries it, and fails if a key has changed.
     const slots = await read(scope.without(FENCE), keys);
+    const used = new Set<AnyKey>();
     let isOpen = true;
     const open = (key: AnyKey) => {
       if (!isOpen) throw new TypeError("the transaction's function has already returned");
+      used.add(key);
       return slotOf(slots, key);
     };
     const pending = body({
@@ -93,7 +89,7 @@ export function transact<R>(
     });
     const result = await scope.deadline.bound(pending);
     isOpen = false;
-    return () => commit(scope, [...slots.values()]).then(() => result);
+    return () => commit(scopeOf(scope, [...used]), [...slots.values()]).then(() => result);
   });
 }
 
@@ -105,5 +101,6 @@ async function commit(scope: Scope, slots: Slot[]): Promise<void> {
     ...(version ? { ifVersion: version } : { ifAbsent: true }),
     ...write,
   }));
-  await scope.send({ ...jsonRequest("PUT", `/v1/transactions/${randomUUID()}`, { keys }), resend: true });
+  const request = jsonRequest("PUT", `/v1/transactions/${randomUUID()}`, { keys });
+  await scope.json<{ version: string }>({ ...request, resend: true }, "version");
 }

@@ -117,9 +117,11 @@ class Call {
   }
 
   async waitInQueue(): Promise<void> {
-    await this.sleep(this.endsAt - performance.now());
+    // A write that is sent at the last moment would only get an unknown outcome.
+    const latestStart = this.endsAt - this.timeoutMs / 2;
+    await this.sleep(latestStart - performance.now());
     this.deadline.check();
-    if (performance.now() >= this.endsAt) throw new UnavailableError("unreachable", "no connection was free in time");
+    if (performance.now() >= latestStart) throw new UnavailableError("unreachable", "no connection was free in time");
   }
 
   async run(): Promise<Reply> {

@@ -1,6 +1,6 @@
 import { invalid } from "./arguments.js";
 import { DecodeError } from "./errors.js";
-import { findRounded, inexactIn, inexactNumbers, noteInexact } from "./numbers.js";
+import { findRounded, inexactIn, inexactNumbers, markParsed, noteInexact } from "./numbers.js";
 
 /** Converts values to bytes and back. Whatever `decode` throws becomes a `DecodeError`. */
 export interface Codec<T> {
@@ -53,12 +53,7 @@ export function json<T>(validate = (value: unknown) => value as T): Codec<T> {
       const integer = inexact.find((number) => /^-?\d+$/.test(number));
       if (integer) throw new RangeError(`${integer} exceeds 2^53`);
       noteInexact(body, inexact);
-      return validate(
-        JSON.parse(source, (_name, member) => {
-          noteInexact(member, inexact);
-          return member;
-        }),
-      );
+      return validate(JSON.parse(source, (_name, member) => markParsed(member, inexact)));
     },
   };
 }

@@ -22,6 +22,18 @@ assert.deepEqual(json().decode(text.encode('["9007199254740993",0.30000000000000
 assert.throws(() => client.maps("b", { W: 3 } as object), /'W' is unknown/);
 assert.throws(() => new Coterie(`${url},${url}`), /the URL is/);
 assert.throws(() => new Coterie(url, { attempts: 0 }), /attempts is 0/);
+assert.throws(() => new Coterie(url, url as never), /array of URLs is 'http/);
+assert.throws(() => client.batch().get(client.strongBucket("b") as never, "k"), /the bucket is/);
+assert.throws(() => text.encode("\ud800"), /valid Unicode/);
+for (const call of [bucket.get, bucket.delete]) await assert.rejects(call.call(bucket, 7 as never), /the key is 7,/);
+await assert.rejects(bucket.get("k", { r: 3 } as object), /'r' is unknown/);
+await assert.rejects(bucket.get("k", AbortSignal.abort() as object), /the options argument is AbortSignal/);
+await assert.rejects(bucket.keys({ pageSize: 1 } as never).next(), /the prefix is { pageSize: 1 }/);
+await assert.rejects(bucket.add("k", 1, { ttl: 5 as never }), /ttl is 5/);
+await assert.rejects(bucket.deleteByPrefix(undefined as never), /the prefix is undefined/);
+await assert.rejects(bucket.deleteAll("prefix" as never), /the options argument is 'prefix'/);
+await assert.rejects(client.maps("b").update("k", { once: true } as object), /operation 'once' is unknown/);
+await assert.rejects(client.snapshot(["k" as never]), /a key is 'k'/);
 
 const stalled = new Coterie(url, { maxConnections: 1, fetch: () => new Promise(() => {}) }).maps("b");
 for (let request = 0; request <= 100_000; request++) void stalled.get("k");
