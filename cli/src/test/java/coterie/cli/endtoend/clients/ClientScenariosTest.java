@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
+import coterie.cli.testkit.ArchivedClasses;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.replication.transport.TestCertificateAuthority;
@@ -35,6 +36,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
@@ -84,7 +86,7 @@ class ClientScenariosTest {
     static void installClientsAndStartNodes() throws Exception {
         assumeTrue(
                 System.getenv("CI") != null
-                        || shell("command -v npm; \"$PYTHON\" -c 'import build, httpx, pip, wheel'")
+                        || shell("command -v npm; \"$PYTHON\" -c 'import build, httpx, pip, pytest, wheel'")
                                         .start()
                                         .waitFor()
                                 == 0,
@@ -202,6 +204,9 @@ class ClientScenariosTest {
                                 PYTHON,
                                 "PYTHONPATH",
                                 "site"));
+        builder.environment().put("COTERIE_CLASSPATH", ArchivedClasses.CLASS_PATH);
+        builder.environment()
+                .put("COTERIE_JAVA_OPTS", String.join(" ", ArchivedClasses.QUICK_START_FLAGS));
         builder.environment().putAll(variables);
         return builder;
     }
@@ -215,6 +220,12 @@ class ClientScenariosTest {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** A failed scenario must not leave its partition to the others. */
+    @AfterEach
+    void heal() {
+        cluster.heal();
     }
 
     @AfterAll
@@ -250,6 +261,20 @@ class ClientScenariosTest {
     @Test
     void thePythonClientWorksAfterAFork() {
         assertSucceeds("\"$PYTHON\" forks.py \"$NODES\" \"$SECURE\" \"$CA\" \"$TOKEN\"");
+    }
+
+    @Test
+    void thePytestFixturesRunACluster() {
+        assertSucceeds("PATH=$CLIENTS/..:$PATH \"$PYTHON\" -m pytest -q test_fixture.py");
+    }
+
+    @Test
+    void theTypeScriptClientLoadsUnderCommonJs() {
+        assertSucceeds(
+                """
+                node --no-experimental-require-module --input-type=commonjs \\
+                    -e 'new (require("coterie-client").Coterie)([process.env.NODE1])'
+                """);
     }
 
     @Test

@@ -106,6 +106,12 @@ final class ScriptedNodes implements AutoCloseable {
     private void play(String response, String node, HttpExchange exchange) throws IOException {
         switch (response) {
             case "ok" -> respond(exchange, 200, "[\"mock\"]");
+            case "old", "new" -> {
+                exchange.getResponseHeaders().set("ETag", "\"" + response + "\"");
+                exchange.getResponseHeaders().set("Coterie-Version", response);
+                respond(exchange, 200, "[\"" + response + "\"]");
+            }
+            case "page" -> feedPage(exchange);
             case "primaries" -> read(exchange, "n1,n4(for n3),n2", "3/2");
             case "fallbacks" -> read(exchange, "n1,n4(for n3)", "2/2");
             case "partial" -> {
@@ -128,6 +134,18 @@ final class ScriptedNodes implements AutoCloseable {
                 respond(exchange, Integer.parseInt(response), "<html>");
             }
         }
+    }
+
+    /** The page's only key is the cursor of the request. */
+    private static void feedPage(HttpExchange exchange) throws IOException {
+        String cursor = exchange.getRequestHeaders().getFirst("Last-Event-ID");
+        respond(
+                exchange,
+                200,
+                """
+                {"events":[{"key":"%s","deleted":true}],"cursor":"%s-next","caughtUp":true}
+                """
+                        .formatted(cursor, cursor));
     }
 
     private static void read(HttpExchange exchange, String replicas, String quorum)
