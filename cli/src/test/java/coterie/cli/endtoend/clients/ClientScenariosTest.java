@@ -98,6 +98,7 @@ class ClientScenariosTest {
         resources.push(cluster);
         cluster.startAll();
         String urls = String.join(",", cluster.url(0), cluster.url(1), cluster.url(2));
+        variables.put("VERSION", System.getProperty("coterie.version"));
         variables.put("NODES", urls);
         variables.put("NODE1", cluster.url(0));
         variables.put("NODE2", cluster.url(1));
@@ -274,6 +275,31 @@ class ClientScenariosTest {
                 """
                 node --no-experimental-require-module --input-type=commonjs \\
                     -e 'new (require("coterie-client").Coterie)([process.env.NODE1])'
+                """);
+    }
+
+    /** Uses a repository of its own, because the sources may be uncommitted, or not a clone. */
+    @Test
+    void thePackagesInstallFromAGitUrlWithTheProjectsVersion() {
+        assertSucceeds(
+                """
+                mkdir repository app
+                url=git+file://$PWD/repository
+                tar -c -C "$CLIENTS/.." --exclude node_modules --exclude '.*_cache' \\
+                    .gitignore LICENSE package.json clients | tar -x -C repository
+                cd repository
+                git init --quiet
+                git add .
+                git -c user.name=test -c user.email=test -c commit.gpgsign=false commit -qm test
+                cd ../app
+                "$PYTHON" -m pip install --quiet --no-index --no-deps --no-build-isolation \\
+                    --target site "$url#subdirectory=clients/python"
+                "$PYTHON" -c 'from coterie import Coterie'
+                ls "site/coterie_client-${VERSION/-SNAPSHOT/.dev0}.dist-info"
+                echo {} >package.json
+                npm install --prefer-offline --no-audit --no-fund "$url"
+                node -e 'new (require("coterie-client").Coterie)([process.env.NODE1])'
+                grep -F "\\"$VERSION\\"" node_modules/coterie-client/package.json
                 """);
     }
 

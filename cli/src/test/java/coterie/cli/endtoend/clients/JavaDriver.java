@@ -337,7 +337,8 @@ final class JavaDriver implements AutoCloseable {
 
     private String openFeed(
             BiFunction<String, ChangeOptions, CompletableFuture<ChangePage<List<String>>>> next) {
-        ChangeOptions waiting = ChangeOptions.DEFAULT.waiting(Duration.ofSeconds(30));
+        ChangeOptions waiting =
+                ChangeOptions.DEFAULT.waiting(Duration.ofSeconds(30)).onUndecodable((_, _) -> {});
         ChangePage<List<String>> start = new ChangePage<>(List.of(), ChangePage.START, false);
         feed =
                 Stream.iterate(start, page -> next.apply(page.cursor(), waiting).join())
