@@ -44,6 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs {@code clients/scenarios.txt} with all clients at once. The Python and TypeScript
@@ -98,7 +99,6 @@ class ClientScenariosTest {
         resources.push(cluster);
         cluster.startAll();
         String urls = String.join(",", cluster.url(0), cluster.url(1), cluster.url(2));
-        variables.put("VERSION", System.getProperty("coterie.version"));
         variables.put("NODES", urls);
         variables.put("NODE1", cluster.url(0));
         variables.put("NODE2", cluster.url(1));
@@ -254,9 +254,10 @@ class ClientScenariosTest {
         }
     }
 
-    @Test
-    void badInputIsRejected() {
-        assertSucceeds("\"$PYTHON\" inputs.py; node inputs.js");
+    @ParameterizedTest
+    @ValueSource(strings = {"inputs.py", "calls.py", "transport.py", "inputs.js"})
+    void aClientsOwnTestsPass(String program) {
+        assertSucceeds((program.endsWith(".py") ? "\"$PYTHON\" " : "node ") + program);
     }
 
     @Test
@@ -295,20 +296,23 @@ class ClientScenariosTest {
                 "$PYTHON" -m pip install --quiet --no-index --no-deps --no-build-isolation \\
                     --target site "$url#subdirectory=clients/python"
                 "$PYTHON" -c 'from coterie import Coterie'
-                ls "site/coterie_client-${VERSION/-SNAPSHOT/.dev0}.dist-info"
+                diff <(ls site) <(ls ../site)
                 echo {} >package.json
                 npm install --prefer-offline --no-audit --no-fund "$url"
                 node -e 'new (require("coterie-client").Coterie)([process.env.NODE1])'
-                grep -F "\\"$VERSION\\"" node_modules/coterie-client/package.json
+                version() { grep '"version"' "$1/node_modules/coterie-client/package.json"; }
+                diff <(version .) <(version ..)
                 """);
     }
 
     @Test
-    void theGuidesShowTheTestedCarts() throws IOException {
+    void theGuidesShowTheTestedExamples() throws IOException {
         assertThat(Files.readString(ROOT.resolve("clients/python/README.md")))
-                .contains(Files.readString(directory.resolve("cart.py")));
+                .contains(Files.readString(directory.resolve("cart.py")))
+                .contains(Files.readString(directory.resolve("checkout.py")));
         assertThat(Files.readString(ROOT.resolve("clients/typescript/README.md")))
-                .contains(Files.readString(directory.resolve("cart.ts")));
+                .contains(Files.readString(directory.resolve("cart.ts")))
+                .contains(Files.readString(directory.resolve("checkout.ts")));
     }
 
     private static void run(String step) throws Exception {
