@@ -205,13 +205,19 @@ class _Call:
         if (pause := self.not_before.get(node, 0) - monotonic()) > 0:
             await self.io.sleep(self.left(pause))
             expires += pause
-        patience = self.left((expires - monotonic()) / 2)
+        reserve = (expires - monotonic()) / 2
+        # A request keeps its place in the queue, where it uses up one attempt after the other.
+        later_attempts = (self.transport.attempts - len(self.tried)) * self.timeout
+        patience = self.left(min(reserve + later_attempts, self.retry_until - monotonic()))
         queue = self.io.admit(node.url, patience, lambda: node.is_down() and bool(self.alternative(node)))
         async with queue if self.request.wait is None else nullcontext(True) as admitted:
             self.require_open()
+            while expires - monotonic() < reserve and self.has_attempts_left():
+                self.tried.append(node)
+                expires += self.timeout
             if not admitted:
                 return self.on_failure(node, TimeoutError("all connections to the node are busy"))
-            first = self.prepare(node, expires)
+            first = self.prepare(node, min(expires, monotonic() + self.timeout))
             due = min(first.started + self.hedges.delay(), first.expires, self.deadline)
             return await self.io.supervise(first.exchange, due, partial(self.watch, first, due))
 
@@ -259,7 +265,7 @@ class _Call:
                         return result
 
     async def check(self, attempt: _Attempt) -> bool:
-        """Hedges a slow attempt, or returns True after withdrawing it.
+        """Hedges a slow attempt, or returns True to give it up for another node.
 
         Listings are costly, and a repeated write can leave a sibling, so they wait until the node is frozen.
         """
@@ -270,12 +276,14 @@ class _Call:
         node = attempt.node
         node.probe(PROBE_INTERVAL if self.request.wait else CHECK_INTERVAL)
         frozen = node.is_frozen()
-        if len(self.running) > 1 or not (self.is_key_read or frozen) or not (other := self.alternative(node)):
+        if len(self.running) > 1 or not (other := self.alternative(node)):
             return False
-        if frozen and attempt.exchange.withdraw():
+        misses_changes = self.is_read and self.request.wait and node.sick and not other.sick
+        if misses_changes or (frozen and attempt.exchange.withdraw()):
             return True
         # A sick node must not overtake a healthy one, because its response may be stale.
-        if await self.may_resend(0) if frozen else (node.sick or not other.sick) and self.hedges.try_hedge():
+        may_hedge = self.is_key_read and (node.sick or not other.sick)
+        if await self.may_resend(0) if frozen else may_hedge and self.hedges.try_hedge():
             self.tried.append(other)
             hedge = self.prepare(other, monotonic() + self.timeout)
             self.running[self.io.spawn(partial(self.io.perform, hedge.exchange))] = hedge

@@ -39,6 +39,7 @@ class MockNode(ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.holds = holds
+        self.health = b"healthy"
         self.held, self.hung_up = Semaphore(0), Semaphore(0)
         Thread(target=self.serve_forever, daemon=True).start()
 
@@ -55,7 +56,7 @@ class Handler(BaseHTTPRequestHandler):
                 self.rfile.read()
             self.server.hung_up.release()
         else:
-            self.wfile.write(b"HTTP/1.1 204 No Content\r\n\r\n")
+            self.wfile.write(b"HTTP/1.1 204 No Content\r\nCoterie-Health: %s\r\n\r\n" % self.server.health)
 
     do_POST = do_GET
 
@@ -70,8 +71,10 @@ class Shared:
     class Rules(IsolatedAsyncioTestCase):
         kind: Callable[..., Transport]
 
-        def connect(self, *urls: str) -> None:
+        async def asyncSetUp(self) -> None:
             asyncio.get_running_loop().set_debug(False)
+
+        def connect(self, *urls: str) -> None:
             self.transport = self.kind(urls, TLS, {}, TIMEOUT, 5, None, False)
             self.send = self.transport.send
             self.addAsyncCleanup(self.transport.close)
@@ -114,6 +117,12 @@ class Shared:
         async def test_a_long_poll_is_not_hedged_and_outlasts_the_timeout(self) -> None:
             await self.warm_up(MockNode("/k"), MockNode())
             await self.fails(request("GET", wait=TIMEOUT, timeout=0.1, deadline=monotonic() + 0.3), "timeout", False)
+
+        async def test_a_long_poll_leaves_a_node_that_is_cut_off(self) -> None:
+            await self.warm_up(sick := MockNode("/k"), other := MockNode())
+            sick.health = b"cut-off"
+            with patch("coterie._transport.PROBE_INTERVAL", 0):
+                self.assertEqual((await self.send(request("GET", wait=TIMEOUT))).url.port, other.server_port)
 
         async def test_closing_ends_a_long_poll(self) -> None:
             await self.warm_up(node := MockNode())
@@ -205,6 +214,7 @@ class Asyncio(Shared.Rules):
         await self.warm_up(node := MockNode())
         writes = await self.occupy(node)
         await self.fails(request("POST", deadline=monotonic() + 0.05), "timeout", False)
+        await self.fails(request("POST", timeout=0.01), "unreachable", False)
         await self.send(request("POST", wait=0))
         for write in writes:
             write.cancel()
@@ -233,4 +243,4 @@ class Asyncio(Shared.Rules):
 
 
 signal.alarm(180)  # ends a deadlock
-main()
+main(warnings="ignore")  # the connections of an ended loop are left to the garbage collector
