@@ -25,7 +25,7 @@ public final class BlockingBucket<T> {
 
     /** See {@link Bucket#get(String)}. */
     public Versioned<T> get(String key) {
-        return await(bucket.get(key));
+        return bucket.decode(key, await(bucket.sendAwaitedGet(key)));
     }
 
     /** See {@link Bucket#update(String, Function)}. */

@@ -22,12 +22,12 @@ public final class BlockingMapBucket {
 
     /** See {@link MapBucket#get}. */
     public MapValue get(String key) {
-        return await(maps.get(key));
+        return getVersioned(key).value().orElse(MapValue.EMPTY);
     }
 
     /** See {@link MapBucket#getVersioned}. */
     public Versioned<MapValue> getVersioned(String key) {
-        return await(maps.getVersioned(key));
+        return maps.bucket().blocking().get(key);
     }
 
     /** See {@link MapBucket#expiresAt}. */

@@ -25,7 +25,7 @@ public final class BlockingStrongBucket<T> {
 
     /** See {@link StrongBucket#get(String)}. */
     public Versioned<T> get(String key) {
-        return await(bucket.get(key));
+        return bucket.decode(key, await(bucket.sendAwaitedGet(key)));
     }
 
     /** See {@link StrongBucket#update(String, Function)}. */

@@ -111,8 +111,16 @@ public final class Bucket<T> {
     public CompletableFuture<Versioned<T>> get(String key) {
         return Cancellation.map(
                 client.send(request("GET", key)),
-                response ->
-                        mergeSiblings(key, siblings(response), response.header(CONTEXT_HEADER)));
+                response -> decode(key, response));
+    }
+
+    /** The request of a blocking get, whose caller decodes the response. */
+    CompletableFuture<Response> sendAwaitedGet(String key) {
+        return client.send(request("GET", key), RequestDispatcher.Mode.AWAITED);
+    }
+
+    Versioned<T> decode(String key, Response response) {
+        return mergeSiblings(key, siblings(response), response.header(CONTEXT_HEADER));
     }
 
     Versioned<T> mergeSiblings(String key, Stream<byte[]> siblings, @Nullable String context) {
@@ -339,11 +347,7 @@ public final class Bucket<T> {
                 client::sendLongPoll,
                 request("GET", previous.key()),
                 previous,
-                response ->
-                        mergeSiblings(
-                                previous.key(),
-                                siblings(response),
-                                response.header(CONTEXT_HEADER)));
+                response -> decode(previous.key(), response));
     }
 
     /** Returns a view of this bucket whose methods wait for their result. */

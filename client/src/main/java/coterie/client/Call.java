@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -490,7 +491,9 @@ final class Call {
         if (!isFinished) {
             isFinished = true;
             abort.complete(null);
-            Threads.runCallback(() -> {
+            Executor executor =
+                    plan.modes().contains(Mode.AWAITED) ? Runnable::run : Threads::runCallback;
+            executor.execute(() -> {
                 try {
                     complete.run();
                 } finally {

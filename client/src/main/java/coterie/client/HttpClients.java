@@ -44,6 +44,8 @@ final class HttpClients {
             return (tls == null ? builder : builder.sslContext(tls)).build();
         }
         if (sharedPlaintextClient == null) {
+            // Without TLS, the JDK's tasks cost less than handing them to another thread.
+            builder.executor(Runnable::run);
             sharedPlaintextClient =
                     builder.sslContext(emptyContext()).sslParameters(new SSLParameters()).build();
         }

@@ -24,6 +24,8 @@ final class RequestDispatcher {
         IDEMPOTENT,
         /** The request serves one that was already accepted, and uses its room in the queue. */
         INTERNAL,
+        /** The result only wakes a blocked caller, so it needs no callback thread. */
+        AWAITED,
         /** The request bypasses the connection limit, because it is a long poll or is urgent. */
         UNQUEUED
     }

@@ -86,7 +86,12 @@ public final class StrongBucket<T> {
                 response -> decode(key, response));
     }
 
-    private Versioned<T> decode(String key, Response response) {
+    /** The request of a blocking get, whose caller decodes the response. */
+    CompletableFuture<Response> sendAwaitedGet(String key) {
+        return client.send(request("GET", key), RequestDispatcher.Mode.AWAITED);
+    }
+
+    Versioned<T> decode(String key, Response response) {
         byte[] bytes = response.isAbsent() ? null : response.successful().body();
         return codec.read(key, bytes, versionOf(response));
     }

@@ -47,7 +47,7 @@ final class Threads {
                     PARALLELISM, ForkJoinPool.defaultForkJoinWorkerThreadFactory, null, true);
 
     /**
-     * Runs the internal tasks of the JDK's HTTP clients. Its queue stays short, because each
+     * Runs the internal tasks of the JDK's HTTPS clients. Its queue stays short, because each
      * connection has only a few tasks.
      */
     static final Executor HTTP = httpPool();
