@@ -255,7 +255,11 @@ class ClientScenariosTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"inputs.py", "calls.py", "transport.py", "inputs.js"})
+    @ValueSource(
+            strings = {
+                "inputs.py", "calls.py", "transport.py",
+                "inputs.js", "calls.js", "transport.js"
+            })
     void aClientsOwnTestsPass(String program) {
         assertSucceeds((program.endsWith(".py") ? "\"$PYTHON\" " : "node ") + program);
     }

@@ -246,7 +246,10 @@ final class JavaDriver implements AutoCloseable {
             case "properties" -> retention(client.properties(key));
             case "enable-feed" ->
                     retention(client.updateProperties(key, PropertyChanges.NONE.changeFeed(HOUR)));
-            case "copy-properties" -> "1h";
+            case "copy-properties" -> {
+                PropertyChanges all = PropertyChanges.of(client.properties(key).join());
+                yield retention(client.updateProperties(words.getFirst(), all));
+            }
             case "delete-properties" -> client.deleteProperties(key).join();
             case "send" ->
                     Integer.toString(
