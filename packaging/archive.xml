@@ -29,6 +29,7 @@
                 <include>SECURITY.md</include>
                 <include>benchmarks/README.md</include>
                 <include>benchmarks/src/main/**/QuorumBenchmark.java</include>
+                <include>clients/*/README.md</include>
                 <include>packaging/kubernetes/*.yaml</include>
                 <include>packaging/monitoring/*</include>
                 <include>replication/WIRE-FORMAT.md</include>

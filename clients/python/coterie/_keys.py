@@ -96,12 +96,13 @@ class AsyncKeys(ABC, Generic[T]):
     async def page(
         self, prefix: str = "", *, after: str | None = None, limit: int = 1000, timeout: Duration | None = None
     ) -> KeyPage:
-        """Lists one page of keys."""
-        selection = _bounds(prefix=prefix, after=after) | {"limit": require("limit", limit, int, "an int")}
+        """Lists one page of keys. `after` is the `next` of the previous page: a percent-encoded key."""
+        selection = _bounds(prefix=prefix) | {"limit": require("limit", limit, int, "an int")}
+        if after is not None:
+            selection["after"] = require("after", after, str, "a str")
         page = await self._within(timeout)._list(selection)
-        following = unlisted(page["next"]) if "next" in page else None
         keys = [unlisted(key) for key in page["keys"]]
-        return KeyPage(keys, following, page.get("partial", False), page.get("missingRegions", []))
+        return KeyPage(keys, page.get("next"), page.get("partial", False), page.get("missingRegions", []))
 
     async def keys(
         self, prefix: str = "", *, page_size: int = 1000, timeout: Duration | None = None

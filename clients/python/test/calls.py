@@ -75,8 +75,8 @@ class Calls(TestCase):
             bucket.put(bucket.get("a/2%"), 2)
             bucket.overwrite("a/3", 3)
             page = bucket.page(limit=1)
-            for after in page.next, page.keys[0]:
-                self.assertEqual(bucket.page(after=after).keys, ["a/2%", "a/3"])
+            self.assertEqual(page.next, "a/1%25")
+            self.assertEqual(bucket.page(after=page.next).keys, ["a/2%", "a/3"])
             self.assertEqual([e.value for e in bucket.range("a/", start="a/1%", limit=2, page_size=1)], [1, 2])
             self.assertFalse(bucket.touch("missing", "never"))
         maps = client.maps(self.name)

@@ -49,13 +49,8 @@ export async function keyPage(
   after?: string,
   limit = 1000,
 ): Promise<KeyPage> {
-  const parameters = {
-    prefix: escapeKey("the prefix", prefix),
-    limit,
-    after: escapeKey("after", after ?? "") || undefined,
-  };
-  const page = await readPage<string>(scope, path, parameters);
-  return { ...page, keys: page.keys.map(unescapeKey), ...(page.next && { next: unescapeKey(page.next) }) };
+  const page = await readPage<string>(scope, path, { prefix: escapeKey("the prefix", prefix), limit, after });
+  return { ...page, keys: page.keys.map(unescapeKey) };
 }
 
 /** Logs a warning if a page is incomplete. */

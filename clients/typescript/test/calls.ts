@@ -48,7 +48,9 @@ test("a range keeps odd keys and exact bytes, and fails only an undecodable entr
   for (const [key, value] of stored) batch.add(raw, key, value);
   await batch.sendOrFail();
   assert.equal((await raw.get("..")).value, "0");
-  assert.deepEqual((await raw.page("", { after: "a/%" })).keys, ["a/😀", "a/\udcff"]);
+  const { next } = await raw.page("a/", { limit: 1 });
+  assert.equal(next, "a/%25");
+  assert.deepEqual((await raw.page("", { after: next })).keys, ["a/😀", "a/\udcff"]);
   const found = [];
   for await (const { key, value } of raw.range("a/", { from: "a/%", pageSize: 1 })) found.push([key, value]);
   assert.deepEqual(found, stored);
