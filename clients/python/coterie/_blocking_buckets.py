@@ -50,7 +50,7 @@ class Keys(Generic[T]):
     def page(
         self, prefix: str = "", *, after: str | None = None, limit: int = 1000, timeout: Duration | None = None
     ) -> KeyPage:
-        """Lists one page of keys."""
+        """Lists one page of keys. `after` is the `next` of the previous page: a percent-encoded key."""
         return run(self._async.page(prefix, after=after, limit=limit, timeout=timeout))
 
     def keys(self, prefix: str = "", *, page_size: int = 1000, timeout: Duration | None = None) -> Iterator[str]:
