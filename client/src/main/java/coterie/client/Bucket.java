@@ -110,8 +110,7 @@ public final class Bucket<T> {
     /** Reads a key and merges its siblings. A value wins over a concurrent delete. */
     public CompletableFuture<Versioned<T>> get(String key) {
         return Cancellation.map(
-                client.send(request("GET", key)),
-                response -> decode(key, response));
+                client.send(request("GET", key)), response -> decode(key, response));
     }
 
     /** The request of a blocking get, whose caller decodes the response. */
@@ -160,8 +159,7 @@ public final class Bucket<T> {
             String key, Function<Optional<T>, T> change, Executor executor) {
         return new Bucket<>(client, name, codec.forUpdate(), merge, expiry)
                 .get(key)
-                .thenComposeAsync(
-                        current -> put(current, change.apply(current.value())), executor);
+                .thenComposeAsync(current -> put(current, change.apply(current.value())), executor);
     }
 
     /**

@@ -125,7 +125,8 @@ final class Call {
         this.mayHaveApplied = plan.modes().contains(Mode.SENT_BEFORE);
         this.turn = nodes.nextTurn();
         this.position = needsRoom() ? transport.nextPosition() : 0;
-        this.exchangeTimeout = timeout.plusMillis(request.body().length / MIN_UPLOAD_BYTES_PER_MILLI);
+        this.exchangeTimeout =
+                timeout.plusMillis(request.body().length / MIN_UPLOAD_BYTES_PER_MILLI);
         long attempts = Math.max(1, dispatcher.attempts());
         long attemptNanos = TimeUnit.NANOSECONDS.convert(exchangeTimeout);
         this.deadlineNanos =
@@ -208,7 +209,8 @@ final class Call {
 
     private synchronized CoterieException notSentInTime() {
         List<String> reasons = new ArrayList<>(failures.values());
-        reasons.add("no connection was free in time; maxConnections is " + transport.maxConnections());
+        reasons.add(
+                "no connection was free in time; maxConnections is " + transport.maxConnections());
         return CoterieException.unreachable(
                 String.join("; ", reasons), new TimeoutException(), mayHaveApplied);
     }
@@ -299,10 +301,9 @@ final class Call {
         try {
             if (isProbing) {
                 node.onResponse(
-                        transport.exchange(
+                        transport.probe(
                                 node.address(HttpRequest.newBuilder(), "/health/live"),
                                 min(min(timeout, Endpoint.PROBE_TIMEOUT), timeLeft()),
-                                false,
                                 abort));
                 isProbing = false;
             }
@@ -336,8 +337,10 @@ final class Call {
         try {
             HttpResponse<InputStream> response =
                     transport.exchange(
-                            node.address(HttpClients.withBody(httpRequest, request), request.target()),
+                            node.address(
+                                    HttpClients.withBody(httpRequest, request), request.target()),
                             min(exchangeTimeout, timeLeft()),
+                            connectTimeout(),
                             plan.modes().contains(Mode.STREAMED),
                             abort);
             node.onResponse(response);
@@ -348,6 +351,11 @@ final class Call {
         } finally {
             stopChecks(node);
         }
+    }
+
+    /** A node that is slow to connect is given up early only while another attempt remains. */
+    private synchronized Duration connectTimeout() {
+        return hasAttemptsLeft() ? Endpoint.PROBE_TIMEOUT : timeout;
     }
 
     private synchronized void checkAfter(Duration delay, Endpoint node) {

@@ -53,7 +53,8 @@ public record Codec<T>(
     /** The codec for a read that the client itself writes back. */
     Codec<T> forUpdate() {
         return decoder instanceof JsonDecoder<T> json
-                ? new Codec<>(contentType, encoder, new JsonDecoder<>(json.mapper(), json.type(), true))
+                ? new Codec<>(
+                        contentType, encoder, new JsonDecoder<>(json.mapper(), json.type(), true))
                 : this;
     }
 

@@ -142,7 +142,7 @@ final class Endpoint {
         }
         try {
             HttpRequest request = address(HttpRequest.newBuilder(), "/health/ready");
-            onProbed(transport.exchange(request, PROBE_TIMEOUT, false, new CompletableFuture<>()));
+            onProbed(transport.probe(request, PROBE_TIMEOUT, new CompletableFuture<>()));
             done.complete(null);
         } catch (IOException | TimeoutException | RuntimeException | Error e) {
             onFailure();

@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
 /** Creates, shares and closes the JDK's HTTP clients. */
 final class HttpClients {
 
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+    /** Only frees abandoned sockets. Each exchange has its own limit for connecting. */
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(70);
+
     private static final Pattern ESCAPED_ZONE = Pattern.compile("(\\[[^]]*)%25");
 
     private HttpClients() {}
@@ -107,8 +109,7 @@ final class HttpClients {
                         : BodyPublishers.fromPublisher(
                                 BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body)),
                                 body.length);
-        return template.copy()
-                .method(request.method(), request.isRead() ? publisher : new RevocableBody(publisher));
+        return template.copy().method(request.method(), new RevocableBody(publisher));
     }
 
     /**

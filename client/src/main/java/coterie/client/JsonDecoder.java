@@ -83,7 +83,10 @@ record JsonDecoder<T>(ObjectMapper mapper, JavaType type, boolean isForUpdate)
                     && !isSameNumber(getText(), number.toString())) {
                 String path = getParsingContext().pathAsPointer().toString();
                 rounding =
-                        getText() + (path.isEmpty() ? "" : " at " + path) + " was read as " + number;
+                        getText()
+                                + (path.isEmpty() ? "" : " at " + path)
+                                + " was read as "
+                                + number;
             }
             return number;
         }

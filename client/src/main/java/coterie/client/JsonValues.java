@@ -49,7 +49,8 @@ final class JsonValues {
                         .copy()
                         .registerModule(new JavaTimeModule())
                         .registerModule(
-                                new SimpleModule().addDeserializer(BigInteger.class, new BigIntegers()))
+                                new SimpleModule()
+                                        .addDeserializer(BigInteger.class, new BigIntegers()))
                         .enable(SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
                         .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
                         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);

@@ -73,12 +73,7 @@ public final class Lock implements AutoCloseable {
             Cancellation.propagate(abandoned, pendingResponse);
         }
         return pendingResponse.thenApply(response ->
-                new Lock(
-                        client,
-                        name,
-                        response.document().path("token").asLong(),
-                        ttl,
-                        sentNanos));
+                new Lock(client, name, response.document().path("token").asLong(), ttl, sentNanos));
     }
 
     /** The fencing token, which is higher for each later holder. */

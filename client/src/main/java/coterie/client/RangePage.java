@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One page of a range read. It is not a snapshot.
  *
- * @param entries may be fewer than the limit, or none, even if more keys follow. One that cannot
- *     be decoded throws when it is accessed, and the others remain accessible by index
+ * @param entries may be fewer than the limit, or none, even if more keys follow. One that cannot be
+ *     decoded throws when it is accessed, and the others remain accessible by index
  * @param next the range of the following page, or null on the last page
  */
 public record RangePage<T>(List<Versioned<T>> entries, @Nullable Range next) {

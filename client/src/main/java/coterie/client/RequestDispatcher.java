@@ -30,7 +30,8 @@ final class RequestDispatcher {
         UNQUEUED
     }
 
-    private static final Pattern URL = Pattern.compile("https?://[^/?#,\\s]+(/((?!://)[^?#\\s])*)?");
+    private static final Pattern URL =
+            Pattern.compile("https?://[^/?#,\\s]+(/((?!://)[^?#\\s])*)?");
 
     private static final Duration DISCOVERY_TIMEOUT = Duration.ofSeconds(10);
 
@@ -74,7 +75,9 @@ final class RequestDispatcher {
             throw new IllegalArgumentException(
                     urls
                             + " must be one or more URLs of the form http://HOST:PORT"
-                            + (String.join("", urls).contains(",") ? ", each in its own string" : ""));
+                            + (String.join("", urls).contains(",")
+                                    ? ", each in its own string"
+                                    : ""));
         }
     }
 

@@ -25,6 +25,10 @@ final class RevocableBody implements BodyPublisher {
         return isRevoked;
     }
 
+    synchronized boolean isRevoked() {
+        return isRevoked;
+    }
+
     @Override
     public synchronized long contentLength() {
         if (isRevoked) {

@@ -82,8 +82,7 @@ public final class StrongBucket<T> {
     /** Reads a key. */
     public CompletableFuture<Versioned<T>> get(String key) {
         return Cancellation.map(
-                client.send(request("GET", key)),
-                response -> decode(key, response));
+                client.send(request("GET", key)), response -> decode(key, response));
     }
 
     /** The request of a blocking get, whose caller decodes the response. */
@@ -179,7 +178,8 @@ public final class StrongBucket<T> {
             String key, Function<Optional<T>, T> change, Executor executor) {
         StrongBucket<T> exact = new StrongBucket<>(client, name, codec.forUpdate(), expiry);
         return RetryPauses.retryConflicts(() ->
-                exact.get(key).thenComposeAsync(
+                exact.get(key)
+                        .thenComposeAsync(
                                 current -> put(current, change.apply(current.value())), executor));
     }
 
@@ -269,7 +269,9 @@ public final class StrongBucket<T> {
                         : expiry.addTo(request)
                                 .withBody(
                                         codec.contentType(),
-                                        codec.encode(Objects.requireNonNull(value, "the value is null")));
+                                        codec.encode(
+                                                Objects.requireNonNull(
+                                                        value, "the value is null")));
         return client.send(completeRequest.with("Coterie-Request-Id", UUID.randomUUID().toString()))
                 .thenApply(response ->
                         versioned(

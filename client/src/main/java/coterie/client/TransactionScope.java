@@ -56,7 +56,8 @@ public final class TransactionScope {
         Codec<T> codec = key.bucket().codec().forUpdate();
         return writeSet.getOrDefault(key, read.value())
                 .map(bytes ->
-                        codec.decode(key.key(), bytes, rounding -> RoundedReads.add(read, rounding)));
+                        codec.decode(
+                                key.key(), bytes, rounding -> RoundedReads.add(read, rounding)));
     }
 
     /** Sets the key's value. */

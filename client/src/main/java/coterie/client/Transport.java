@@ -9,6 +9,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.time.Duration;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.PriorityBlockingQueue;
@@ -121,15 +122,25 @@ final class Transport {
      * Blocks until the response is complete or, if it is streamed, until its headers arrive. The
      * JDK's own timeout would not cover the body.
      *
+     * @param connectTimeout ends the exchange earlier if its {@link RevocableBody} is still unsent
      * @param abort ends the exchange like a timeout when it completes
      */
     HttpResponse<InputStream> exchange(
             HttpRequest request,
             Duration timeout,
+            Duration connectTimeout,
             boolean isStreamed,
             CompletableFuture<Void> abort)
             throws IOException, TimeoutException {
         Interrupter interrupter = new Interrupter();
+        Future<?> connectTimer =
+                Threads.schedule(
+                        connectTimeout,
+                        () -> {
+                            if (tryRevoke(request)) {
+                                interrupter.interrupt();
+                            }
+                        });
         Future<?> timer = Threads.schedule(timeout, interrupter::interrupt);
         var unused = abort.thenRun(interrupter::interrupt);
         try {
@@ -142,17 +153,36 @@ final class Transport {
                                             BodySubscribers.ofByteArray(),
                                             ByteArrayInputStream::new));
         } catch (InterruptedException e) {
-            if (request.bodyPublisher().orElse(null) instanceof RevocableBody body
-                    && body.tryRevoke()) {
+            if (tryRevoke(request)) {
                 throw new HttpConnectTimeoutException("the request was not sent in time");
             }
             TimeoutException timeoutFailure = new TimeoutException();
             timeoutFailure.initCause(e);
             throw timeoutFailure;
+        } catch (IOException | CancellationException e) {
+            // The connection may open between the revocation and the interrupt.
+            if (request.bodyPublisher().orElse(null) instanceof RevocableBody body
+                    && body.isRevoked()) {
+                throw new HttpConnectTimeoutException("the request was not sent in time");
+            }
+            throw e;
         } finally {
             timer.cancel(false);
+            connectTimer.cancel(false);
             interrupter.disarm();
         }
+    }
+
+    private static boolean tryRevoke(HttpRequest request) {
+        return request.bodyPublisher().orElse(null) instanceof RevocableBody body
+                && body.tryRevoke();
+    }
+
+    /** Exchanges a health check. */
+    HttpResponse<InputStream> probe(
+            HttpRequest request, Duration timeout, CompletableFuture<Void> abort)
+            throws IOException, TimeoutException {
+        return exchange(request, timeout, timeout, false, abort);
     }
 
     /** Interrupts the thread that created it, which aborts that thread's exchange. */

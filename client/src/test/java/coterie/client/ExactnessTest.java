@@ -29,8 +29,10 @@ class ExactnessTest {
     @AutoClose
     private final Coterie client = Coterie.builder(node.url()).timeout(Duration.ofDays(1)).build();
 
-    private final Bucket<Numbers> bucket = client.bucket("b", Codec.json(Numbers.class), (a, b) -> a);
-    private final StrongBucket<Numbers> strong = client.strongBucket("b", Codec.json(Numbers.class));
+    private final Bucket<Numbers> bucket =
+            client.bucket("b", Codec.json(Numbers.class), (a, b) -> a);
+    private final StrongBucket<Numbers> strong =
+            client.strongBucket("b", Codec.json(Numbers.class));
 
     ExactnessTest() throws IOException {}
 
@@ -79,8 +81,14 @@ class ExactnessTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "'d':" + AMOUNT, "'d':9007199254740993", "'d':1e999", "'f':0.123456789",
-                "'i':1.5", "'l':1.5", "'s':1.5", "'b':1.5"
+                "'d':" + AMOUNT,
+                "'d':9007199254740993",
+                "'d':1e999",
+                "'f':0.123456789",
+                "'i':1.5",
+                "'l':1.5",
+                "'s':1.5",
+                "'b':1.5"
             })
     void aRoundedNumberIsReadButNotWrittenBack(String field) {
         store("{" + field + "}");

@@ -63,7 +63,8 @@ final class MockNode implements AutoCloseable {
             String path = exchange.getRequestURI().getPath();
             String line = exchange.getRequestMethod() + " " + path;
             exchange.getRequestBody().readAllBytes();
-            received.add(new Received(line, exchange.getRequestURI(), exchange.getRequestHeaders()));
+            received.add(
+                    new Received(line, exchange.getRequestURI(), exchange.getRequestHeaders()));
             if (holds.test(line)) {
                 resumed.join();
             }

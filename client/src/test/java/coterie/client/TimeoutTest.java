@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The timeout bounds the queue and connecting, and a request that was not sent is not applied. */
@@ -44,6 +45,30 @@ class TimeoutTest {
     }
 
     @Test
+    @Tag("ci")
+    void onlyTheLastAttemptMayConnectForItsWholeTimeout() throws IOException {
+        Request read = Request.of("GET", "/");
+        // Connecting includes the TLS handshake, to which this listener never responds.
+        try (ServerSocket silent = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
+                Coterie alone = patient("https://127.0.0.1:" + silent.getLocalPort());
+                Coterie pair = patient("https://127.0.0.1:" + silent.getLocalPort(), node.url())) {
+            var waiting = alone.send(read);
+            // One of the two begins at the silent node.
+            pair.send(read).join();
+            pair.send(read).join();
+            assertThat(waiting.cancel(true)).as("still connecting").isTrue();
+        }
+    }
+
+    private static Coterie patient(String... urls) {
+        return Coterie.builder(urls)
+                .attempts(urls.length)
+                .plainRotation()
+                .timeout(Duration.ofDays(1))
+                .build();
+    }
+
+    @Test
     void aWriteThatTimesOutWhileConnectingIsNotApplied() throws IOException {
         List<Socket> backlog = new ArrayList<>();
         try (ServerSocket off = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
@@ -52,13 +77,14 @@ class TimeoutTest {
                                 .attempts(2)
                                 .build()) {
             // A listener with a full backlog ignores connections, like a machine that is off.
-            assertThatThrownBy(() -> {
-                        while (true) {
-                            Socket socket = new Socket();
-                            backlog.add(socket);
-                            socket.connect(off.getLocalSocketAddress(), 200);
-                        }
-                    })
+            assertThatThrownBy(
+                            () -> {
+                                while (true) {
+                                    Socket socket = new Socket();
+                                    backlog.add(socket);
+                                    socket.connect(off.getLocalSocketAddress(), 200);
+                                }
+                            })
                     .isInstanceOf(IOException.class);
             assertNotApplied(client, "unreachable");
         } finally {
