@@ -60,7 +60,12 @@ final class HelpText {
                             "compact",
                             "scrub",
                             "token"),
-                    new Group("Recover from permanent loss", "recover", "accept-loss", "trust"),
+                    new Group(
+                            "Recover from permanent loss",
+                            "recover",
+                            "accept-loss",
+                            "trust",
+                            "fencing-floor"),
                     new Group("Measure and simulate", "bench", "simulate", "protocol"),
                     new Group("Get help", "help", "version"));
 

@@ -2,6 +2,7 @@ package coterie.cli;
 
 import coterie.cli.admin.CancelCommand;
 import coterie.cli.admin.CompactCommand;
+import coterie.cli.admin.FencingFloorCommand;
 import coterie.cli.admin.LeaveCommand;
 import coterie.cli.admin.RemoveCommand;
 import coterie.cli.admin.ReplaceCommand;
@@ -202,6 +203,7 @@ public final class Main implements Runnable {
                         new SetCommand(),
                         new CancelCommand(),
                         new UpgradeCommand(),
+                        new FencingFloorCommand(),
                         new AcceptLossCommand(),
                         new TrustCommand(),
                         new CompactCommand(),
