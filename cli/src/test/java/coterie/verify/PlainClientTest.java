@@ -9,6 +9,7 @@ import coterie.client.Coterie;
 import coterie.client.CoterieException;
 import coterie.config.SettingSources;
 import coterie.ring.await.Await;
+import coterie.server.FirstReleaseCluster;
 import coterie.verify.VerificationResults.Guarantee;
 import java.nio.file.Path;
 import java.util.List;
@@ -85,7 +86,8 @@ class PlainClientTest {
     }
 
     @Test
-    void onlyThePlainCheckNeedsAFinalUpgrade(@TempDir Path directory) {
+    void onlyThePlainCheckNeedsAFinalUpgrade(@TempDir Path directory) throws Exception {
+        FirstReleaseCluster.create(directory, 1);
         try (PartitionableCluster cluster =
                 new PartitionableCluster(directory, 1, "--partitions=8", "--upgrade.hold")
                         .startAll()) {

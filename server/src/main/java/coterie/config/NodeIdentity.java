@@ -116,40 +116,25 @@ public record NodeIdentity(
             return null;
         }
         return new NodeIdentity(
-                        id,
-                        dataDirectory,
-                        http,
-                        peerListenAddress,
-                        advertiseHttp,
-                        advertisePeer,
-                        initialMembers,
-                        join,
-                        zone,
-                        region)
-                .withHttpPort(http.port());
+                id,
+                dataDirectory,
+                http,
+                peerListenAddress,
+                advertiseHttp,
+                advertisePeer,
+                initialMembers,
+                join,
+                zone,
+                region);
     }
 
-    /**
-     * Returns a copy with this HTTP port. A node that listens on a wildcard address advertises the
-     * host of its peer address, unless {@code advertiseHttp} is set.
-     */
     public NodeIdentity withHttpPort(int port) {
-        HostPort httpAddress = new HostPort(http.host(), port);
-        HostPort publicPeerAddress =
-                advertisePeer != null ? advertisePeer : initialMembers.getOrDefault(id, peer);
-        HostPort advertisedHttp = advertiseHttp;
-        if (advertisedHttp == null
-                && httpAddress.isWildcard()
-                && port != 0
-                && !publicPeerAddress.isWildcard()) {
-            advertisedHttp = new HostPort(publicPeerAddress.host(), port);
-        }
         return new NodeIdentity(
                 id,
                 dataDirectory,
-                httpAddress,
+                new HostPort(http.host(), port),
                 peer,
-                advertisedHttp,
+                advertiseHttp,
                 advertisePeer,
                 initialMembers,
                 join,

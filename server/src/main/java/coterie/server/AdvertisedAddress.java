@@ -5,12 +5,13 @@ import coterie.replication.membership.StoredLogSummary;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
+import coterie.ring.NodeId;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,19 +35,23 @@ record AdvertisedAddress(HostPort listen, @Nullable HostPort inClusterOption, Ho
     static MemberAddress of(
             NodeIdentity identity, MetadataLogFile.Content storedLog, DurableFile file)
             throws StartException {
+        ClusterMetadata metadata =
+                StoredLogSummary.of(identity.id(), storedLog.state(), new SecureRandom()).state();
+        Map<NodeId, MemberAddress> members = metadata == null ? Map.of() : metadata.addresses();
+        HostPort initial = storedLog.initialMembers().get(identity.id());
         try {
             AdvertisedAddress previous = read(file);
             AdvertisedAddress current =
                     resolve(
                             identity,
-                            storedLog.initialMembers().get(identity.id()),
-                            previous == null ? reconstruct(identity, storedLog) : previous);
+                            initial,
+                            previous == null
+                                    ? reconstruct(identity, initial, members.get(identity.id()))
+                                    : previous);
             if (!current.equals(previous)) {
                 write(current, file);
             }
-            return new MemberAddress(
-                    Objects.requireNonNullElse(identity.advertisePeer(), current.advertised()),
-                    Objects.requireNonNullElse(identity.advertiseHttp(), identity.http()));
+            return Wildcards.resolve(identity, current.advertised(), members);
         } catch (IOException e) {
             throw StartException.unreadable(file, "move the file away", e);
         }
@@ -109,12 +114,7 @@ record AdvertisedAddress(HostPort listen, @Nullable HostPort inClusterOption, Ho
 
     /** Without this, an initial member that has moved and lost the file would move back. */
     private static @Nullable AdvertisedAddress reconstruct(
-            NodeIdentity identity, MetadataLogFile.Content storedLog) {
-        HostPort initial = storedLog.initialMembers().get(identity.id());
-        ClusterMetadata metadata =
-                StoredLogSummary.of(identity.id(), storedLog.state(), new SecureRandom()).state();
-        MemberAddress registered =
-                metadata == null ? null : metadata.addresses().get(identity.id());
+            NodeIdentity identity, @Nullable HostPort initial, @Nullable MemberAddress registered) {
         return initial == null || registered == null
                 ? null
                 : new AdvertisedAddress(identity.peer(), initial, registered.peer());

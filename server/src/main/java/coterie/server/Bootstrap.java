@@ -46,8 +46,8 @@ import org.slf4j.LoggerFactory;
  * @param isFirstStart whether the node has not run with this metadata log before
  * @param isBootstrapping whether the node bootstraps a cluster now, or began to earlier and has not
  *     yet connected to the other initial members
- * @param isPrepared whether the directory is from {@link InitialMember}, and its cluster has not
- *     formed yet
+ * @param isNew whether the node is an initial member whose cluster, as far as it knows, has not
+ *     formed
  */
 record Bootstrap(
         ClusterId clusterId,
@@ -55,7 +55,7 @@ record Bootstrap(
         Partitioner partitioner,
         boolean isFirstStart,
         boolean isBootstrapping,
-        boolean isPrepared) {
+        boolean isNew) {
 
     /*
      * The metadata log is written before the directory is labelled with the node's id. A node that
@@ -123,11 +123,8 @@ record Bootstrap(
             LockedDirectory directory)
             throws StartException {
         Partitioner partitioner = partitioner(storedLog.state());
-        boolean isBootstrapping =
-                hasNeverConnectedToPeers(
-                        storedLog, RunHistoryFile.read(directory.runHistoryFile()));
-        Bootstrap resumed =
-                new Bootstrap(clusterId, storedLog, partitioner, false, isBootstrapping, false);
+        RunHistory runHistory = RunHistoryFile.read(directory.runHistoryFile());
+        boolean isBootstrapping = hasNeverConnectedToPeers(storedLog, runHistory);
         if (identity.join() != null) {
             LOG.info(
                     "--join is ignored: data directory {} already belongs to the cluster {}",
@@ -136,6 +133,12 @@ record Bootstrap(
         }
         ClusterMetadata metadata =
                 StoredLogSummary.of(identity.id(), storedLog.state(), new SecureRandom()).state();
+        boolean isNew =
+                metadata != null
+                        && (hasNotFormed(directory, metadata)
+                                || awaitsInitialMember(metadata, runHistory));
+        Bootstrap resumed =
+                new Bootstrap(clusterId, storedLog, partitioner, false, isBootstrapping, isNew);
         if (metadata == null) {
             return resumed;
         }
@@ -180,6 +183,13 @@ record Bootstrap(
     /** {@link InitialMember} raises the directory's format ahead of the cluster's version. */
     private static boolean hasNotFormed(LockedDirectory directory, ClusterMetadata metadata) {
         return directory.hasLatestFormat() && !metadata.supports(ClusterVersion.LATEST);
+    }
+
+    /** Whether the node has run before, but has never met one of the other members. */
+    private static boolean awaitsInitialMember(ClusterMetadata metadata, RunHistory runHistory) {
+        return metadata.id() == null
+                && !runHistory.localRuns().isEmpty()
+                && runHistory.peerRuns().size() < metadata.membership().states().size() - 1;
     }
 
     private static boolean hasNeverRun(LockedDirectory directory) throws StartException {
@@ -308,8 +318,9 @@ record Bootstrap(
         MetadataLogFile.Content content = new MetadataLogFile.Content(initialMembers, state);
         Partitioner partitioner = partitioner(state);
         MetadataLogFile.initialize(directory.metadataLogFile(), content);
+        boolean isInitialMember = !initialMembers.isEmpty();
         return new Bootstrap(
-                clusterId, content, partitioner, true, !content.initialMembers().isEmpty(), false);
+                clusterId, content, partitioner, true, isInitialMember, isInitialMember);
     }
 
     private static Partitioner partitioner(LogState state) throws StartException {

@@ -7,7 +7,6 @@ import coterie.replication.membership.JoinRequest;
 import coterie.replication.membership.JoinResponse;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.HostPort;
-import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.transport.NonMemberCall;
 import coterie.replication.transport.PeerAuthenticator;
 import coterie.replication.transport.RejectionReason;
@@ -19,6 +18,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -85,15 +85,13 @@ final class JoinClient {
 
     private static JoinRequest request(
             NodeIdentity identity, NodeIdentity.Join join, @Nullable ClusterId clusterId) {
-        HostPort peer = Objects.requireNonNullElse(identity.advertisePeer(), identity.peer());
-        HostPort http = Objects.requireNonNullElse(identity.advertiseHttp(), identity.http());
         return new JoinRequest(
                 new Member(
                         identity.id(),
                         identity.zone(),
                         join.standby() ? 0 : 1,
                         Objects.requireNonNullElse(identity.region(), Member.HOME_REGION)),
-                new MemberAddress(peer, http),
+                Wildcards.resolve(identity, identity.peer(), Map.of()),
                 join.replaces(),
                 clusterId,
                 JoinCodec.formats(),

@@ -17,11 +17,14 @@ import org.jspecify.annotations.Nullable;
 final class KnownAddresses implements MemberAddresses {
 
     private final NodeIdentity identity;
+    private final MemberAddress ownAddress;
     private final Node node;
     private final PeerTransport transport;
 
-    KnownAddresses(NodeIdentity identity, Node node, PeerTransport transport) {
+    KnownAddresses(
+            NodeIdentity identity, MemberAddress ownAddress, Node node, PeerTransport transport) {
         this.identity = identity;
+        this.ownAddress = ownAddress;
         this.node = node;
         this.transport = transport;
     }
@@ -34,8 +37,7 @@ final class KnownAddresses implements MemberAddresses {
             return http.toString();
         }
         if (member.equals(identity.id())) {
-            HostPort advertised = identity.advertiseHttp();
-            return (advertised != null ? advertised : identity.http()).toString();
+            return String.valueOf(ownAddress.http());
         }
         for (PeerStatus peer : transport.peers()) {
             HostPort address = peer.httpAddress();

@@ -14,6 +14,8 @@ import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.replication.membership.paxos.PaxosLog;
+import coterie.replication.transport.PeerSettings;
+import coterie.replication.transport.PeerStatus;
 import coterie.replication.transport.PeerTransport;
 import coterie.replication.transport.ShardLoop;
 import coterie.ring.ClusterId;
@@ -68,7 +70,7 @@ final class MetadataLogService implements MetadataLogListener {
     private final SortedMap<NodeId, HostPort> departedPeers = new TreeMap<>();
     private SortedMap<NodeId, MemberState> previousStates = Collections.emptySortedMap();
     private final Storage storage;
-    private final boolean isUpgradeOnHold;
+    private final PeerSettings peerSettings;
     private final String zone;
 
     MetadataLogService(
@@ -78,9 +80,9 @@ final class MetadataLogService implements MetadataLogListener {
             MetadataLogFile.Content storedLog,
             PeerTransport transport,
             MeterRegistry registry,
-            boolean isUpgradeOnHold) {
+            PeerSettings peerSettings) {
         this.storage = storage;
-        this.isUpgradeOnHold = isUpgradeOnHold;
+        this.peerSettings = peerSettings;
         this.self = identity.id();
         this.ownAddress = ownAddress;
         this.transport = transport;
@@ -235,8 +237,13 @@ final class MetadataLogService implements MetadataLogListener {
 
     @Override
     public boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
-        return !isUpgradeOnHold
-                && transport.peers().stream()
+        List<PeerStatus> peers = transport.peers();
+        // A new cluster has nothing to roll back to. One new member may only have lost its disk.
+        if (peerSettings.isNew() && peers.stream().allMatch(PeerStatus::isNew)) {
+            return peers.stream().allMatch(peer -> peer.supportedVersion().isAtLeast(version));
+        }
+        return !peerSettings.holdsUpgrade()
+                && peers.stream()
                         .allMatch(peer ->
                                 peer.acceptedVersion().isAtLeast(version)
                                         || (deadMembers.contains(peer.id()) && !peer.connected()));

@@ -78,7 +78,7 @@ public final class Server {
     private final Timeline timeline;
     private final ShardWatcher shardWatcher;
     private final boolean isFirstStart;
-    private final boolean holdsUpgrade;
+    private final MemberAddress ownAddress;
     private final NodeSecurity security;
     private final PurgeWatermark purgeWatermark;
     private final @Nullable Spans spans;
@@ -96,19 +96,15 @@ public final class Server {
         this.identity = identity;
         this.settings = settings;
         this.isFirstStart = bootstrap.isFirstStart();
-        // A new cluster has no version to roll back to.
-        this.holdsUpgrade = settings.defersUpgradeFinalization() && !bootstrap.isPrepared();
         ClusterId clusterId = bootstrap.clusterId();
         MetadataLogFile.Content storedLog = bootstrap.metadataLog();
-        MemberAddress ownAddress = AdvertisedAddress.of(identity, storedLog, storage.addressFile());
+        this.ownAddress = AdvertisedAddress.of(identity, storedLog, storage.addressFile());
         long runId = new SecureRandom().nextLong(1, Long.MAX_VALUE);
+        PeerSettings peerSettings = peerSettings(bootstrap, runId);
         this.vertx = vertx;
         this.transport =
                 PeerTransport.create(
-                        vertx,
-                        peerSettings(clusterId, storedLog, ownAddress, runId),
-                        storage.shardCount(),
-                        host.onFatalError());
+                        vertx, peerSettings, storage.shardCount(), host.onFatalError());
         this.stores =
                 new ShardStores(
                         storage, identity.dataDirectory(), transport.shards(), host.version());
@@ -121,7 +117,7 @@ public final class Server {
                         storedLog,
                         transport,
                         registry,
-                        holdsUpgrade);
+                        peerSettings);
         this.purgeWatermark =
                 new PurgeWatermark(
                         storage.purgeWatermarkFile(),
@@ -191,7 +187,7 @@ public final class Server {
                 node,
                 node,
                 clusterId,
-                new KnownAddresses(identity, node, transport),
+                new KnownAddresses(identity, ownAddress, node, transport),
                 stores,
                 repair,
                 new NodeBackups(
@@ -275,15 +271,15 @@ public final class Server {
         LifecycleSteps.await(
                 http.listen(identity.http(), loops, httpServers),
                 "cannot listen for clients at " + identity.http());
+        if (!isFirstStart) {
+            suggestPeerAddresses();
+        }
         LifecycleSteps.await(
                 transport.start(
                         interceptor.wrapIncoming(identity.id(), removalWatcher),
                         stores::incarnations,
                         () -> node.topology().epoch()),
                 "cannot listen for peers at " + identity.peer());
-        if (!isFirstStart) {
-            suggestPeerAddresses();
-        }
         node.start();
         dynamoDb.start();
         metadataService.start();
@@ -320,13 +316,10 @@ public final class Server {
                 });
     }
 
-    private PeerSettings peerSettings(
-            ClusterId clusterId,
-            MetadataLogFile.Content storedLog,
-            MemberAddress ownAddress,
-            long runId) {
+    private PeerSettings peerSettings(Bootstrap bootstrap, long runId) {
+        MetadataLogFile.Content storedLog = bootstrap.metadataLog();
         return new PeerSettings(
-                clusterId,
+                bootstrap.clusterId(),
                 identity.id(),
                 identity.peer(),
                 ownAddress.peer(),
@@ -336,7 +329,8 @@ public final class Server {
                 runId,
                 PeerSettings.Limits.forMaxValueBytes(settings.limits().valueBytes()),
                 security.authenticator(),
-                holdsUpgrade);
+                settings.defersUpgradeFinalization(),
+                bootstrap.isNew());
     }
 
     private List<ShardDependencies> createShardDependencies(PrometheusMeterRegistry registry) {

@@ -22,10 +22,28 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AdvertisedAddressTest {
 
     @TempDir private Path directory;
+
+    @ParameterizedTest
+    @CsvSource({"0.0.0.0:9102, 127.0.0.1", "[::]:9102, 127.0.0.1", "db2:9102, db2"})
+    void noWildcardIsAdvertised(String peer, String host) {
+        NodeIdentity identity =
+                NodeIdentity.from(
+                        new SettingSources()
+                                .flag(Setting.ID, "n2")
+                                .flag(Setting.DATA, directory.toString())
+                                .flag(Setting.HTTP, "0.0.0.0:8102")
+                                .flag(Setting.PEER, "0.0.0.0:9102")
+                                .flag(Setting.JOIN, "127.0.0.1:9101"));
+
+        assertThat(Wildcards.resolve(identity, HostPort.parse(peer), Map.of()))
+                .isEqualTo(new MemberAddress(new HostPort(host, 9102), new HostPort(host, 8102)));
+    }
 
     @Test
     void anInitialMemberThatHasMovedKeepsItsAddressIfTheFileIsCorrupt() throws Exception {

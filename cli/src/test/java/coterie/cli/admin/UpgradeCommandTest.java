@@ -7,6 +7,7 @@ import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
+import coterie.server.FirstReleaseCluster;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,10 +18,32 @@ import org.junit.jupiter.api.io.TempDir;
 class UpgradeCommandTest {
 
     @Test
-    void heldUpgradeBecomesFinalOnlyWithEveryMember(@TempDir Path directory) throws Exception {
+    void aNewClusterHasNothingToHoldSoItsFencingFloorCanBeRaised(@TempDir Path directory)
+            throws Exception {
         try (EmbeddedCluster cluster =
                 new EmbeddedCluster(
                         directory, 3, new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
+            await("it is final", () -> cluster.run(0, "upgrade").out().contains("is final"));
+            long startMicros = System.currentTimeMillis() * 1_000;
+
+            String floor = cluster.run(0, "fencing-floor", "--raise").assertSuccess();
+
+            assertThat(Long.parseLong(floor.strip())).isGreaterThanOrEqualTo(startMicros);
+            assertThat(cluster.run(2, "fencing-floor").assertSuccess()).isEqualTo(floor);
+            cluster.stop(2);
+            CliResult unconfirmed = cluster.run(0, "fencing-floor", "--raise");
+            assertThat(unconfirmed.status()).isOne();
+            assertThat(unconfirmed.err()).contains("n3");
+        }
+    }
+
+    @Test
+    void heldUpgradeBecomesFinalOnlyWithEveryMember(@TempDir Path directory) throws Exception {
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(
+                        FirstReleaseCluster.create(directory, 3),
+                        3,
+                        new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
             assertThat(cluster.run(0, "status").assertSuccess()).contains("is not final");
             cluster.stop(2);
             await("n3 is missed", () -> cluster.run(0, "upgrade").out().contains("upgraded: n3"));

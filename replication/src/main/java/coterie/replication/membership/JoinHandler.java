@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A joining node is identified only by the id and address in its request. If these match an
  * existing member, it gets the same response as a new node: it may have crashed between the commit
- * and the response, or lost its disk. A join request can therefore be repeated, to any member.
+ * and the response, or lost its disk. A join request can therefore be repeated, to any member. A
+ * member that is unreachable may also return at a new address.
  *
  * <p>Thread-safe.
  */
@@ -92,13 +93,25 @@ public final class JoinHandler {
         Rejected rejection = validate(request, metadata);
         if (rejection != null) {
             onResponse.accept(rejection);
-        } else if (metadata.membership().states().containsKey(request.member().id())) {
+        } else if (isRegistered(request, metadata)) {
             respondWithSnapshot(request, onResponse);
         } else {
-            Command begin = new Command.Begin(ringChangeFor(request), request.address());
+            NodeId id = request.member().id();
+            // A move needs the voters too, or a minority could hand out the id of a running member.
+            Command command =
+                    metadata.membership().states().containsKey(id)
+                            ? new Command.Relocate(id, request.address())
+                            : new Command.Begin(ringChangeFor(request), request.address());
             changes.propose(
-                    begin, TIMEOUT_NANOS, result -> onProposalResult(request, result, onResponse));
+                    command,
+                    TIMEOUT_NANOS,
+                    result -> onProposalResult(request, result, onResponse));
         }
+    }
+
+    private static boolean isRegistered(JoinRequest request, ClusterMetadata metadata) {
+        MemberAddress registered = metadata.addresses().get(request.member().id());
+        return registered != null && request.hasSamePeerAddress(registered);
     }
 
     /** An unreachable member is treated as dead, so that its replacement does not wait for it. */
@@ -138,7 +151,7 @@ public final class JoinHandler {
         Rejected rejection = validate(request, metadata);
         if (rejection != null) {
             onResponse.accept(rejection);
-        } else if (metadata.membership().states().containsKey(request.member().id())) {
+        } else if (isRegistered(request, metadata)) {
             respondWithSnapshot(request, onResponse);
         } else {
             onResponse.accept(new Rejected(Reason.REJECTED, cause.detail()));
@@ -198,9 +211,12 @@ public final class JoinHandler {
         if (wrongRegion != null) {
             return wrongRegion;
         }
+        if (isRegistered(request, metadata)) {
+            return null;
+        }
         if (state != null) {
-            return registeredAddress != null && request.hasSamePeerAddress(registeredAddress)
-                    ? null
+            return !id.equals(view.self()) && !view.isReachable(id)
+                    ? checkAddressIsFree(request, metadata)
                     : new Rejected(
                             Reason.ID_IN_USE,
                             id
@@ -208,7 +224,7 @@ public final class JoinHandler {
                                     + (registeredAddress == null
                                             ? "an unknown address"
                                             : registeredAddress.peer())
-                                    + "; choose another id");
+                                    + ", and is running; choose another id");
         }
         Rejected addressConflict = checkAddressIsFree(request, metadata);
         Rejected conflict =

@@ -6,6 +6,7 @@ import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param initialMembers the fingerprint of its list of initial members
  * @param runId the random id of this run of its process, or 0 if omitted
  * @param clusterId the cluster's unique id from the metadata, or null if unknown
+ * @param movedPeers the sender's peers that have announced an address which its metadata lacks
  */
 record Greeting(
         ClusterId bootstrapId,
@@ -38,10 +40,14 @@ record Greeting(
         long features,
         InitialMemberFingerprint initialMembers,
         long runId,
-        @Nullable ClusterId clusterId) {
+        @Nullable ClusterId clusterId,
+        Map<NodeId, HostPort> movedPeers) {
 
     /** The feature bit of a node that runs with {@code upgrade.hold}. */
     static final long UPGRADE_HOLD_BIT = 4;
+
+    /** The feature bit of an initial member whose cluster has not formed yet. */
+    static final long NEW_MEMBER_BIT = 128;
 
     /** The feature bits of this build. */
     static final long FEATURES = featuresOf(ClusterVersion.LATEST);
@@ -75,7 +81,8 @@ record Greeting(
                 features,
                 InitialMemberFingerprint.UNKNOWN,
                 0,
-                null);
+                null,
+                Map.of());
     }
 
     /** The feature bits that a release announces. */

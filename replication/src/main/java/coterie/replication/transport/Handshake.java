@@ -9,7 +9,9 @@ import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import io.vertx.core.buffer.Buffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -86,12 +88,56 @@ final class Handshake {
         out.text(settings.advertised().toString());
         out.text(settings.httpAdvertised().toString());
         out.u32(settings.limits().frameBytes());
-        out.u64(Greeting.FEATURES | (settings.holdsUpgrade() ? Greeting.UPGRADE_HOLD_BIT : 0));
+        out.u64(
+                Greeting.FEATURES
+                        | (settings.holdsUpgrade() ? Greeting.UPGRADE_HOLD_BIT : 0)
+                        | (settings.isNew() ? Greeting.NEW_MEMBER_BIT : 0));
         InitialMemberFingerprint.of(settings.initialMembers()).write(out);
         out.u64(settings.runId());
         ClusterId clusterId = peers.clusterId();
         out.text(clusterId == null ? "" : clusterId.value());
+        writeMovedPeers(out);
         return HandshakeFrame.framed(out);
+    }
+
+    /**
+     * Introduces moved members to each other. Their addresses reach the metadata only through a
+     * majority of the voters, which may be unable to meet or to vote until then.
+     */
+    private void writeMovedPeers(Output out) {
+        List<Map.Entry<String, String>> moved = new ArrayList<>();
+        List<Peer> candidates = new ArrayList<>(peers.all());
+        // If they do not all fit, each handshake names others.
+        Collections.shuffle(candidates);
+        int room = FrameReader.HANDSHAKE_LIMIT_BYTES - out.size() - Short.BYTES;
+        for (Peer peer : candidates) {
+            HostPort address = peer.movedAddress();
+            if (address != null) {
+                room -=
+                        2 * Short.BYTES
+                                + (peer.id().value() + address)
+                                        .getBytes(StandardCharsets.UTF_8)
+                                        .length;
+                if (room >= 0) {
+                    moved.add(Map.entry(peer.id().value(), address.toString()));
+                }
+            }
+        }
+        if (!moved.isEmpty()) {
+            out.varint(moved.size());
+            for (Map.Entry<String, String> peer : moved) {
+                out.text(peer.getKey());
+                out.text(peer.getValue());
+            }
+        }
+    }
+
+    private static Map<NodeId, HostPort> readMovedPeers(Input in) throws MalformedException {
+        Map<NodeId, HostPort> moved = new TreeMap<>();
+        for (int left = in.remaining() == 0 ? 0 : in.count(1); left > 0; left--) {
+            moved.put(new NodeId(in.text()), HostPort.parse(in.text()));
+        }
+        return moved;
     }
 
     /**
@@ -307,7 +353,8 @@ final class Handshake {
                     in.u64(),
                     InitialMemberFingerprint.read(in),
                     in.remaining() == 0 ? 0 : in.u64(),
-                    readCluster(in));
+                    readCluster(in),
+                    readMovedPeers(in));
         } catch (IllegalArgumentException e) {
             throw new MalformedException(String.valueOf(e.getMessage()));
         }

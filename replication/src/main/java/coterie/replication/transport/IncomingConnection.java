@@ -214,6 +214,7 @@ final class IncomingConnection {
         greeting = accepted.greeting();
         peer.onIncomingOpened(accepted.greeting());
         peer.setAlternateAddress(addressOf(accepted.greeting()), true);
+        accepted.greeting().movedPeers().forEach(transport.peers()::suggestAddress);
         state = State.ESTABLISHED;
         transport.counters().incomingConnections.incrementAndGet();
         heartbeat.start();

@@ -303,6 +303,7 @@ final class OutgoingConnection {
         outbox.open(newSocket, greeting.maxFrameBytes());
         heartbeat.start();
         peer.onOutgoingOpened(greeting);
+        greeting.movedPeers().forEach(transport.peers()::suggestAddress);
     }
 
     private void onClosed(NetSocketInternal source) {

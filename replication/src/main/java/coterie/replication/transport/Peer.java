@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * be connected under the member's name.
  *
  * <p>Connections use the address in the cluster metadata. If the member has announced a different
- * address, or one was configured at this node's start, the two are tried alternately until it
+ * address, or the settings or another member suggest one, the two are tried alternately until it
  * responds.
  *
  * <p>Thread-safe. The listener is called under this object's lock, so that "connected" and
@@ -33,6 +33,7 @@ final class Peer {
     private final Peers peers;
     private HostPort address;
     private @Nullable HostPort alternateAddress;
+    private @Nullable HostPort announcedAddress;
     private boolean usesAlternateAddress;
     private volatile boolean retired;
     private final List<Runnable> retryTasks = new ArrayList<>();
@@ -57,12 +58,24 @@ final class Peer {
         return usesAlternateAddress && alternateAddress != null ? alternateAddress : address;
     }
 
+    /** The address that the connected peer has announced, if the metadata has another. */
+    synchronized @Nullable HostPort movedAddress() {
+        return incomingConnectionsByRunId.isEmpty() || address.equals(announcedAddress)
+                ? null
+                : announcedAddress;
+    }
+
     /**
      * @param isAdvertisedByPeer whether the peer itself announced the address, in which case it is
-     *     tried first
+     *     tried first; other sources count only while the peer has no connection to this node
      */
     synchronized void setAlternateAddress(HostPort candidate, boolean isAdvertisedByPeer) {
-        if (!candidate.equals(address) && !candidate.equals(alternateAddress)) {
+        if (isAdvertisedByPeer) {
+            announcedAddress = candidate;
+        }
+        if ((isAdvertisedByPeer || incomingConnectionsByRunId.isEmpty())
+                && !candidate.equals(address)
+                && !candidate.equals(alternateAddress)) {
             alternateAddress = candidate;
             usesAlternateAddress = isAdvertisedByPeer && outgoingConnections == 0;
         }
@@ -206,6 +219,7 @@ final class Peer {
                 greeting == null ? List.of() : greeting.incarnations(),
                 greeting == null ? ClusterVersion.V0_1 : greeting.acceptedVersion(),
                 greeting == null ? ClusterVersion.V0_1 : greeting.supportedVersion(),
+                greeting != null && (greeting.features() & Greeting.NEW_MEMBER_BIT) != 0,
                 rejection == null ? null : rejection.reason(),
                 rejection == null ? "" : rejection.detail());
     }

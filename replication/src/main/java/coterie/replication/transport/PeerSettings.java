@@ -26,6 +26,7 @@ import java.util.TreeMap;
  *     two processes with one name; 0 if not needed
  * @param limits size limits and timeouts
  * @param holdsUpgrade whether the cluster must not yet use features that the previous version lacks
+ * @param isNew whether this node started as an initial member of a cluster that had not formed yet
  */
 public record PeerSettings(
         ClusterId clusterId,
@@ -38,7 +39,8 @@ public record PeerSettings(
         long runId,
         Limits limits,
         PeerAuthenticator authenticator,
-        boolean holdsUpgrade) {
+        boolean holdsUpgrade,
+        boolean isNew) {
 
     public PeerSettings {
         peers = Map.copyOf(peers);
@@ -57,7 +59,8 @@ public record PeerSettings(
                 runId,
                 limits,
                 newAuthenticator,
-                holdsUpgrade);
+                holdsUpgrade,
+                isNew);
     }
 
     /** Creates settings without initial members, a run id or authentication. */
@@ -80,6 +83,7 @@ public record PeerSettings(
                 0,
                 limits,
                 PeerAuthenticator.NONE,
+                false,
                 false);
     }
 

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     first handshake
  * @param acceptedVersion the newest cluster version that it is known to accept
  * @param supportedVersion like {@code acceptedVersion}, but regardless of {@code upgrade.hold}
+ * @param isNew see {@link PeerSettings#isNew}
  * @param rejection why it rejected this node's last attempt, or null if it accepted or did not
  *     respond
  * @param rejectionDetail its explanation, for an operator
@@ -32,5 +33,6 @@ public record PeerStatus(
         List<Long> incarnations,
         ClusterVersion acceptedVersion,
         ClusterVersion supportedVersion,
+        boolean isNew,
         @Nullable RejectionReason rejection,
         String rejectionDetail) {}

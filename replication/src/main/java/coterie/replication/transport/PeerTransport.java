@@ -178,10 +178,7 @@ public final class PeerTransport {
      * Sets an address to try if the member is unreachable at its address in the cluster metadata.
      */
     public void setAlternateAddress(NodeId member, HostPort address) {
-        Peer peer = peers.get(member);
-        if (peer != null) {
-            peer.setAlternateAddress(address, false);
-        }
+        peers.suggestAddress(member, address);
     }
 
     /** Call it again whenever the set of blocked peers changes. */

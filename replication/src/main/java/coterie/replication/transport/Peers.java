@@ -67,6 +67,14 @@ final class Peers {
         snapshot = new MemberSnapshot(newPeers, Set.copyOf(formerMembers));
     }
 
+    /** Also tries this address if the member does not respond at the one in the metadata. */
+    void suggestAddress(NodeId member, HostPort address) {
+        Peer peer = get(member);
+        if (peer != null) {
+            peer.setAlternateAddress(address, false);
+        }
+    }
+
     void setNetwork(SimulatedNetwork simulated) {
         network = simulated;
     }

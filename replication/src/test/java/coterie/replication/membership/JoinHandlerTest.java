@@ -217,6 +217,19 @@ class JoinHandlerTest {
     }
 
     @Test
+    void anUnreachableMemberReturnsAtAFreeAddressIfTheVotersAgree() {
+        unreachable.add(N2);
+        assertRejected(request(N2, 3, 1), Reason.ADDRESS_IN_USE, "n3");
+        forcedResult = new ProposalResult.NotCommitted("no leader");
+        assertRejected(request(N2, 4, 1), Reason.NOT_COMMITTED, "no leader");
+
+        forcedResult = null;
+        assertThat(send(request(N2, 4, 1))).isInstanceOf(JoinResponse.Joined.class);
+        assertThat(metadata.addresses()).containsEntry(N2, address(4));
+        assertThat(state(N2)).isEqualTo(MemberState.ACTIVE);
+    }
+
+    @Test
     void invalidJoinIsRejectedWithReason() {
         assertRejected(request(N2, 4, 1), Reason.ID_IN_USE, "n2 is already a member, at h:2");
         assertRejected(request(N4, 3, 1), Reason.ADDRESS_IN_USE, "n3 already has the address h:3");

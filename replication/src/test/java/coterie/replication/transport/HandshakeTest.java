@@ -148,6 +148,7 @@ class HandshakeTest {
                 0,
                 settings.limits(),
                 PeerAuthenticator.NONE,
+                false,
                 false);
     }
 
@@ -207,6 +208,7 @@ class HandshakeTest {
                 0,
                 n1Settings.limits(),
                 PeerAuthenticator.NONE,
+                false,
                 false);
     }
 
@@ -252,6 +254,7 @@ class HandshakeTest {
                 runId,
                 settings.limits(),
                 PeerAuthenticator.NONE,
+                false,
                 false);
     }
 

@@ -47,8 +47,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs {@code clients/scenarios.txt} with all clients at once. The Python and TypeScript
- * clients are installed from their packages, outside the checkout.
+ * Runs {@code clients/scenarios.txt} with all clients at once. The Python and TypeScript clients
+ * are installed from their packages, outside the checkout.
  */
 @Tag("ci")
 class ClientScenariosTest {
@@ -87,7 +87,8 @@ class ClientScenariosTest {
     static void installClientsAndStartNodes() throws Exception {
         assumeTrue(
                 System.getenv("CI") != null
-                        || shell("command -v npm; \"$PYTHON\" -c 'import build, httpx, pip, pytest, wheel'")
+                        || shell(
+                                                "command -v npm; \"$PYTHON\" -c 'import build, httpx, pip, pytest, wheel'")
                                         .start()
                                         .waitFor()
                                 == 0,

@@ -213,8 +213,29 @@ class IdentityProcessesTest {
         PartitionableCluster.await(
                 "the nodes have reconnected", () -> get(3, "/v1/kv/b/k").equals("v"));
         PartitionableCluster.await(
-                "the metadata has the new addresses",
-                () -> get(3, "/v1/cluster").contains("127.0.0.1:" + peerPorts.get(5)));
+                "the metadata has the new addresses", () -> hasPeerPorts(3, 3, 4, 5));
+        stop(started.toArray(new NodeUnderTest[0]));
+
+        // A copy votes only once it has met every member, but n2 and n3 are only told of n1.
+        List.of("one", "two", "three").forEach(name -> copy(name, name + "-copy"));
+        String contact = "--join=127.0.0.1:" + peerPorts.get(0);
+        awaitReady(
+                launch("one-copy", "n1", 0),
+                launch("two-copy", "n2", 1, contact),
+                launch("three-copy", "n3", 2, contact));
+        PartitionableCluster.await("the copies have met", () -> hasPeerPorts(0, 0, 1, 2));
+
+        started.getLast().kill();
+        awaitReady(launch("new-disk", "n3", 5, contact));
+        PartitionableCluster.await(
+                "n3 has its data at its new address",
+                () -> hasPeerPorts(0, 5) && get(0, "/v1/kv/b/k?replica=n3").equals("v"));
+    }
+
+    private boolean hasPeerPorts(int through, int... portIndexes) {
+        String cluster = get(through, "/v1/cluster");
+        return IntStream.of(portIndexes)
+                .allMatch(index -> cluster.contains("127.0.0.1:" + peerPorts.get(index)));
     }
 
     /**

@@ -15,6 +15,7 @@ import coterie.client.Versioned;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.ring.await.Await;
+import coterie.server.FirstReleaseCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -155,7 +156,9 @@ class CollectionsEndToEndTest {
         };
         try (EmbeddedCluster cluster =
                 new EmbeddedCluster(
-                        dir, 1, new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
+                        FirstReleaseCluster.create(dir, 1),
+                        1,
+                        new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
             ApiClient api =
                     new ApiClient(
                             Coterie.builder(cluster.url(0))
