@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the alerts and the dashboard against the metrics of a running node. */
+/** Checks the alerts and the dashboard against the metrics of a running node, and the manual. */
 @Tag("ci")
 class MonitoringTest {
 
@@ -85,6 +86,31 @@ class MonitoringTest {
                             .as(match.group())
                             .isTrue();
                 });
+    }
+
+    @Test
+    void everyAlertLinksToTheSectionThatExplainsIt() throws IOException {
+        Path alerts = Shell.PACKAGING_DIRECTORY.resolve("monitoring/alerts.yml");
+        assertThat(new YAMLMapper().readTree(alerts.toFile()).findParents("alert"))
+                .isNotEmpty()
+                .allSatisfy(rule -> {
+                    String runbook = rule.at("/annotations/runbook").asText();
+                    assertThat(runbook).matches(".+\\.md#.+");
+                    assertThat(section(runbook)).contains("`" + rule.path("alert").asText() + "`");
+                });
+    }
+
+    private static String section(String link) throws IOException {
+        String[] parts = link.split("#", 2);
+        String page = Files.readString(Shell.PACKAGING_DIRECTORY.resolve("../" + parts[0]));
+        return Stream.of(page.split("(?m)^#+ ", -1))
+                .filter(section -> anchor(section.split("\n", 2)[0]).equals(parts[1]))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("no such heading: " + link));
+    }
+
+    private static String anchor(String heading) {
+        return heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-');
     }
 
     @Test

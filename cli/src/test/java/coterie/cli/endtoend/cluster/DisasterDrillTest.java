@@ -114,14 +114,14 @@ class DisasterDrillTest {
             process.terminate();
             assertThat(process.exitStatus()).isZero();
         }
-        String export = documented("operating.md", "recover --data DIR --export n2.agreement");
+        String export = documented("failures.md", "recover --data DIR --export n2.agreement");
         run(onMachine(EAST + 1, export));
         run(onMachine(EAST + 2, export.replace("n2", "n3")));
         String recover =
                 onMachine(
                         EAST,
                         documented(
-                                        "operating.md",
+                                        "failures.md",
                                         "recover --data DIR --with n2.agreement --with …")
                                 .replace("…", "n3.agreement"));
         CliResult plan = CliResult.run(recover.split(" ", -1));
@@ -143,7 +143,7 @@ class DisasterDrillTest {
         await("the loss is reported", () -> status(EAST).contains("too few replicas"));
         run(
                 EAST,
-                documented("operating.md", "accept-loss --epoch E")
+                documented("failures.md", "accept-loss --epoch E")
                         .replace("E", String.valueOf(cluster.client(EAST).status().epoch())));
         await("home is removed", () -> cluster.client(EAST).status().members().size() == 3);
         awaitSafe(EAST);
