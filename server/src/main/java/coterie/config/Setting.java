@@ -195,7 +195,8 @@ public enum Setting {
             "strong.copies",
             Topic.MEMBERSHIP,
             Range.PAXOS_GROUP_SIZE.withDefault("3"),
-            "the number of replicas of each strong key: 3, 5 or 7, fixed at bootstrap"),
+            "the number of replicas of each strong key: 3, 5 or 7, fixed at a new cluster's"
+                    + " first start"),
     BACKGROUND_BUDGET(
             "background.budget",
             Topic.REPAIR,
