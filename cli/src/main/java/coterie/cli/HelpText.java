@@ -90,7 +90,7 @@ final class HelpText {
             for (String name : group.commands()) {
                 CommandLine command = Objects.requireNonNull(main.getSubcommands().get(name), name);
                 String summary = command.getCommandSpec().usageMessage().description()[0];
-                text.append("  %-13s%s%n".formatted(name, summary));
+                text.append("  %-13s %s%n".formatted(name, summary));
             }
         }
         return text.toString();
