@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "recover",
         description = {
-            "Restores the metadata log after most voters are PERMANENTLY lost.",
+            "Restores the metadata log if most voters are PERMANENTLY lost.",
             "",
             "Without a majority of voters, a cluster still serves values. It cannot change the ring"
                     + " or bucket properties, and it soon rejects strict requests. If the lost nodes"
