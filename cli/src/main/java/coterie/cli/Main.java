@@ -47,6 +47,7 @@ import coterie.cli.output.StandardOutput;
 import coterie.cli.recovery.AcceptLossCommand;
 import coterie.cli.recovery.RecoverCommand;
 import coterie.cli.recovery.TrustCommand;
+import coterie.cli.setup.SetupCommand;
 import coterie.cli.transfer.BackupCommand;
 import coterie.cli.transfer.ExportAllCommand;
 import coterie.cli.transfer.ExportCommand;
@@ -168,6 +169,7 @@ public final class Main implements Runnable {
     private static List<Object> subcommands() {
         List<Object> builtIn =
                 List.of(
+                        new SetupCommand(),
                         new BootstrapCommand(),
                         new ServeCommand(),
                         new DevCommand(),
