@@ -159,7 +159,7 @@ public final class SetupCommand implements Subcommand {
             shared.put(Setting.DATA, dataDirectory.toString());
         }
         if (applies("--log-dir")) {
-            shared.put(Setting.AUDIT_FILE, logDirectory.resolve("audit.log").toString());
+            shared.put(Setting.LOG_AUDIT_FILE, logDirectory.resolve("audit.log").toString());
         }
         if (applies("--region")) {
             shared.put(Setting.REGION, region);
