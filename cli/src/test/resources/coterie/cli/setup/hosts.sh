@@ -50,6 +50,10 @@ run_nightly_job() (
     eval "$job"
 )
 
-destroy() { kill -9 "$(cat "hosts/$1/pid")"; rm "hosts/$1/pid"; }
+destroy() {
+    kill -9 "$(cat "hosts/$1/pid")"
+    rm -r "hosts/$1"
+    until coterie status | grep "active *no .*$1:"; do :; done
+}
 
 touch coterie_1_all.deb
