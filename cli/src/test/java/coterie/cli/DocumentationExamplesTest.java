@@ -118,6 +118,8 @@ class DocumentationExamplesTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("end-to-end")
     void regionExamplesRunAsDocumented() throws Exception {
         runExamples("docs/regions.md");
     }
@@ -133,6 +135,8 @@ class DocumentationExamplesTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("end-to-end")
     void dataModellingExamplesRunAsDocumented() throws Exception {
         runExamples("docs/data-modelling.md");
     }
@@ -143,6 +147,8 @@ class DocumentationExamplesTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("end-to-end")
     void mapExamplesRunAsDocumented() throws Exception {
         runExamples("docs/maps.md");
     }

@@ -28,6 +28,8 @@ class PlainClientTest {
 
     /** Hints and anti-entropy repair are off, so that a restarted node stays stale. */
     @Test
+    @Tag("long")
+    @Tag("end-to-end")
     void plainRequestsActOnOneMapWhileEachNodeRestarts(@TempDir Path directory) {
         try (PartitionableCluster cluster =
                         new PartitionableCluster(

@@ -35,7 +35,8 @@ class RoundTripTest {
     @TempDir private Path directory;
 
     @Test
-    @Tag("ci")
+    @Tag("long")
+    @Tag("end-to-end")
     void anyStateIsRestoredAndImportedExactly() throws Exception {
         check(0);
     }

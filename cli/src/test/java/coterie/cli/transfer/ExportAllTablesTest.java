@@ -21,8 +21,6 @@ import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("ci")
 class ExportAllTablesTest {
@@ -47,9 +45,19 @@ class ExportAllTablesTest {
         await("the table is gone", () -> !new DynamoClient(cluster.api(0)).isKnownTable("orders"));
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void tablesSurviveWithTheirIndexesAndSettings(boolean isFromBackup) throws Exception {
+    @Test
+    @Tag("long")
+    @Tag("end-to-end")
+    void tablesOfAClusterSurviveWithTheirIndexesAndSettings() throws Exception {
+        assertTablesSurvive(false);
+    }
+
+    @Test
+    void tablesOfABackupSurviveWithTheirIndexesAndSettings() throws Exception {
+        assertTablesSurvive(true);
+    }
+
+    private void assertTablesSurvive(boolean isFromBackup) throws Exception {
         Path dump = data.resolve("dump");
         String longestName = "e".repeat(255);
         try (EmbeddedCluster from = cluster("from");

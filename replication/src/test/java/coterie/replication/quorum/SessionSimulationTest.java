@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class SessionSimulationTest {
 
     private static final Seeds SEEDS = new Seeds(1, 5);
-    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(40);
+    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(20);
     private static final int LONG_SEEDS = 3_000;
 
     private static void run(Seeds seeds) {

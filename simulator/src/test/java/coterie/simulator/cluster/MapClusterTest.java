@@ -376,7 +376,8 @@ class MapClusterTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
+    @Tag("ordinary-seeds")
     void aCounterStaysSmallThrough500CrashesAndLostDisks() {
         int maxBytes = 0;
         for (int round = 0; round < 100; round++) {

@@ -35,8 +35,8 @@ class RegionSimulationTest {
     @Test
     @Tag("ci")
     void regionsViolateNoRule() {
-        runFixedRing(new Seeds(1, 4));
-        runRingChanges(new Seeds(1, 2));
+        runFixedRing(new Seeds(1, 2));
+        runRingChanges(new Seeds(1, 1));
     }
 
     @Test

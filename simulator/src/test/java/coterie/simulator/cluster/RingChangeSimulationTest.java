@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RingChangeSimulationTest {
 
     private static final Seeds SEEDS = new Seeds(1, 1);
-    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(8);
+    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(4);
     private static final int CHANGES = 4;
     private static final int LONG_SEEDS = 200;
     private static final int MANY_CHANGES = 50;

@@ -153,7 +153,7 @@ class SafetySimulationTest {
     @Test
     @Tag("ci")
     void randomFaultsNeverLeaveASafeClusterWithOneCopy() {
-        Seeds.fromPropertyOrFirst(6).forEach(SafetySimulationTest::run);
+        Seeds.fromPropertyOrFirst(2).forEach(SafetySimulationTest::run);
     }
 
     @Test

@@ -28,16 +28,16 @@ class SickNodeSimulationTest {
         assertThat(misses).isEmpty();
     }
 
+    /** The other faults of one node are in the {@link SicknessMatrix}, or in the next test. */
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "JOIN_WITH_FAILED_DISK")
+    @EnumSource(names = {"FAILED_DISK", "CRASH", "RESTART", "JOIN", "ALL_DISKS_SLOW"})
     @Tag("ci")
     void clientsDoNotNoticeASickLeader(Incident incident) {
         run(incident, new Seeds(1, 1));
     }
 
-    /** The other incidents single out no node, or are in the {@link SicknessMatrix}. */
     @ParameterizedTest
-    @EnumSource(names = {"STUTTER", "CRASH", "LEAVE", "JOIN_WITH_FAILED_DISK"})
+    @EnumSource(names = {"STUTTER", "LEAVE", "JOIN_WITH_FAILED_DISK"})
     @Tag("ci")
     void clientsDoNotNoticeASickFollower(Incident incident) {
         run(incident, new Seeds(2, 2));

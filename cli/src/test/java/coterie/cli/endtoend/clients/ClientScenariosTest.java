@@ -286,6 +286,8 @@ class ClientScenariosTest {
 
     /** Uses a repository of its own, because the sources may be uncommitted, or not a clone. */
     @Test
+    @Tag("long")
+    @Tag("end-to-end")
     void thePackagesInstallFromAGitUrlWithTheProjectsVersion() {
         assertSucceeds(
                 """

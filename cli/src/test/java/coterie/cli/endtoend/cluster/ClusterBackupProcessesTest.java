@@ -60,7 +60,8 @@ class ClusterBackupProcessesTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("long")
+    @Tag("end-to-end")
     void backupIsConsistentAndSurvivesAKilledCommand() throws Exception {
         Path path = killCommandAt("downloading");
         Backup backup = backUpDuringHintDelivery(path);

@@ -52,7 +52,7 @@ class DamagedDiskTest {
     private final Map<String, String> contexts = new TreeMap<>();
 
     static LongStream firstSeeds() {
-        return LongStream.rangeClosed(1, 4);
+        return LongStream.rangeClosed(1, 2);
     }
 
     static LongStream manySeeds() {

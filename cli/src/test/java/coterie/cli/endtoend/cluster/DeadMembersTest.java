@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests operator commands on a real cluster with permanently dead members. */
-@Tag("ci")
+@Tag("long")
+@Tag("end-to-end")
 class DeadMembersTest {
 
     @TempDir private Path directory;

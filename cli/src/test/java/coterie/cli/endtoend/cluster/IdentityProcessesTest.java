@@ -135,6 +135,8 @@ class IdentityProcessesTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("end-to-end")
     void copyStartedWhileOriginalRunsIsRejectedAsDuplicate() {
         String initialMembers = clusterOption(0, 1);
         NodeUnderTest n1 = launch("one", "n1", 0, "--cluster", initialMembers);
@@ -158,6 +160,8 @@ class IdentityProcessesTest {
 
     /** The second cluster's n2 takes over the address of the first cluster's n2. */
     @Test
+    @Tag("long")
+    @Tag("end-to-end")
     void clustersBootstrappedWithSameMemberIdsRejectEachOther() {
         NodeUnderTest firstClusterN1 = launch("ours1", "n1", 0, "--cluster", clusterOption(0));
         NodeUnderTest secondClusterN1 = launch("theirs1", "n1", 1, "--cluster", clusterOption(1));
@@ -270,6 +274,8 @@ class IdentityProcessesTest {
      * the initial ones.
      */
     @Test
+    @Tag("long")
+    @Tag("end-to-end")
     void memberWithEmptyDirectoryDoesNotBootstrapSecondCluster() {
         String initialMembers = clusterOption(0, 1);
         NodeUnderTest n1 = launch("one", "n1", 0, "--cluster", initialMembers);

@@ -112,6 +112,8 @@ class JoinProcessesTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("end-to-end")
     void joiningNodeReceivesPartitionsAndLeavingNodeExitsAfterHandover() {
         try (PartitionableCluster cluster = start(3, 4)) {
             putAll(cluster);
@@ -157,6 +159,8 @@ class JoinProcessesTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("end-to-end")
     void replacementOfKilledNodeReceivesAllItsData() {
         try (PartitionableCluster cluster = start(3, 4)) {
             putAll(cluster);

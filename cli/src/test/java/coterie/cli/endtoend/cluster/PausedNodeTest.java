@@ -17,7 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
  * write that was forwarded to that node would fail regardless of its timeout, so the test needs no
  * timing assertions. The simulator's tests check the latency in virtual time.
  */
-@Tag("ci")
+@Tag("long")
+@Tag("end-to-end")
 class PausedNodeTest {
 
     private static final int NODES = 5;

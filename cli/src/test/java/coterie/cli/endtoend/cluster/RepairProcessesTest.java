@@ -106,6 +106,8 @@ class RepairProcessesTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("end-to-end")
     void hintedHandoffDeliversWritesThatReplicaMissed() {
         checkHintedHandoff(800);
     }
@@ -141,6 +143,8 @@ class RepairProcessesTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("end-to-end")
     void bothSidesOfNetworkPartitionAcceptWritesAndConvergeAfterHealing() {
         int keys = 100;
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 4).startAll()) {
@@ -183,6 +187,8 @@ class RepairProcessesTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("end-to-end")
     void antiEntropyRestoresWipedReplica() {
         checkRepairAfterWipe(400);
     }

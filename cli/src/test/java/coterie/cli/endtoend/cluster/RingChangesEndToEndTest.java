@@ -20,7 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs ring change commands to completion on five nodes that use real sockets. */
-@Tag("ci")
+@Tag("long")
+@Tag("end-to-end")
 class RingChangesEndToEndTest {
 
     private static final int KEYS = 50;

@@ -73,6 +73,8 @@ class RingUnderLoadTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("end-to-end")
     void nothingIsLostOrStaleWhileANodeJoinsAndAnotherLeaves(TestReporter reporter)
             throws InterruptedException {
         try (PartitionableCluster cluster = cluster(4);

@@ -80,6 +80,8 @@ class StrongKeyProcessesTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("end-to-end")
     void linearizabilityAndBalancesHoldUnderKillsPausesAndPartitions() throws Exception {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, NODES).startAll()) {
             runWithFaults(cluster, 1);

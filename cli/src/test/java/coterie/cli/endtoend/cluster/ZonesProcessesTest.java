@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests initial members that run as separate processes in different zones. */
-@Tag("ci")
+@Tag("long")
+@Tag("end-to-end")
 class ZonesProcessesTest {
 
     private static final int NODES = 3;

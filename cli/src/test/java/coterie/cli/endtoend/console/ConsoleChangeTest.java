@@ -13,17 +13,24 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** An operator adds a standby and replaces a dead node with nothing but the console. */
 @Tag("ci")
 class ConsoleChangeTest {
 
-    @ParameterizedTest
-    @EnumSource
-    void aDeadNodeIsReplaced(Browser.InputDevice inputDevice, @TempDir Path directory)
-            throws Exception {
+    @Test
+    void aDeadNodeIsReplacedWithTheKeyboard(@TempDir Path directory) throws Exception {
+        replaceDeadNode(Browser.InputDevice.KEYBOARD, directory);
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("end-to-end")
+    void aDeadNodeIsReplacedWithTheMouse(@TempDir Path directory) throws Exception {
+        replaceDeadNode(Browser.InputDevice.MOUSE, directory);
+    }
+
+    private void replaceDeadNode(Browser.InputDevice inputDevice, Path directory) throws Exception {
         try (Browser browser = new Browser();
                 EmbeddedCluster cluster =
                         new EmbeddedCluster(

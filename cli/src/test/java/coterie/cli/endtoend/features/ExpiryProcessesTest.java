@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Expiry times and the expiry index survive {@code kill -9} of all nodes. */
-@Tag("ci")
+@Tag("long")
+@Tag("end-to-end")
 class ExpiryProcessesTest {
     private static final List<String> KEY_SPACE_PATHS = List.of("/v1/kv/b/", "/v1/strong/b/");
 

@@ -34,7 +34,8 @@ class MapProcessesTest {
     private final AtomicInteger acknowledged = new AtomicInteger();
 
     @Test
-    @Tag("ci")
+    @Tag("long")
+    @Tag("end-to-end")
     void incrementsAreCountedCorrectlyUnderFaults() throws Exception {
         run(1_000);
     }

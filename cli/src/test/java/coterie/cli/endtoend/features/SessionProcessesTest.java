@@ -19,7 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests sessions whose requests go to random node processes. Hints are disabled, so that a replica
  * that misses a write stays stale.
  */
-@Tag("ci")
+@Tag("long")
+@Tag("end-to-end")
 class SessionProcessesTest {
 
     private static final int NODES = 5;

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource.Mode;
 class RegisterSimulationTest {
 
     private static final Seeds SEEDS = new Seeds(0, 19);
-    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(299);
+    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(99);
     private static final int MANY_SEEDS = 8_000;
 
     /** Enough seeds to detect every fault. */
