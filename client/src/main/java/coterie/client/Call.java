@@ -384,7 +384,9 @@ final class Call {
         checkAfter(interval, node);
         node.probeAtMostEvery(interval);
         boolean isFrozen = node.isFrozen();
-        if (isHedged || !hasAttemptsLeft() || !(isKeyRead || isFrozen)) {
+        // A long poll could wait in vain on a sick node.
+        boolean missesChanges = isRead && !isQueued && node.isSick();
+        if (isHedged || !hasAttemptsLeft() || !(isKeyRead || isFrozen || missesChanges)) {
             return;
         }
         List<Endpoint> unidentified = nodes.unidentified();
@@ -396,11 +398,15 @@ final class Call {
                 && waitNanos(other) <= 0
                 && (isFrozen
                         ? mayResend(Mode.UNQUEUED).getNow(false)
-                        : (node.isSick() || !other.isSick()) && dispatcher.hedges.tryHedge())) {
+                        : missesChanges ? !other.isSick() : tryHedge(node, other))) {
             isHedged = true;
             countAttempt(other);
             enqueue(() -> sendTo(other), isQueued && !isFrozen);
         }
+    }
+
+    private boolean tryHedge(Endpoint slow, Endpoint other) {
+        return (slow.isSick() || !other.isSick()) && dispatcher.hedges.tryHedge();
     }
 
     private CompletableFuture<Boolean> mayResend(Mode mode) {

@@ -98,6 +98,26 @@ class NodeChoiceTest {
     }
 
     @Test
+    @Tag("ci")
+    void aLongPollLeavesANodeThatBecomesUnhealthy() {
+        connect(both());
+        writeUntil(() -> second.count("PUT") > 0);
+        first.holds =
+                line -> {
+                    boolean isPoll = line.contains("/polled");
+                    if (isPoll) {
+                        first.headers.put("Coterie-Health", "cut-off");
+                    }
+                    return isPoll;
+                };
+        Request poll = Request.of("GET", "/v1/kv/b/polled?wait=30s");
+        while (first.count("/polled") == 0) {
+            assertThat(client.sendLongPoll(poll, Duration.ofSeconds(30)).join().status())
+                    .isEqualTo(200);
+        }
+    }
+
+    @Test
     void anyResponseRevealsAnUnhealthyNode() {
         connect(both());
         writeUntil(() -> second.count("PUT") > 0);
