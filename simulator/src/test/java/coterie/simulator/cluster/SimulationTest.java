@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SimulationTest {
 
     private static final Seeds SEEDS = new Seeds(1, 2);
-    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(8);
+    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(20);
     private static final int FAULT_FREE_SEEDS = 2;
 
     /** The limits on the share of failed requests, with and without injected faults. */

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ConsensusSimulationTest {
 
     private static final Seeds SEEDS = new Seeds(1, 30);
-    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(500);
+    private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(1_500);
     private static final int LONG_SEEDS = 20_000;
 
     /** Events that these runs of correct nodes never produce. {@code PaxosNodeTest} covers them. */
