@@ -106,18 +106,24 @@ public final class EndToEndCommand extends BenchmarkCommand {
     @Override
     protected int run() throws InterruptedException {
         try {
-            List<ExperimentResult> sections = measure(new ProgressPrinter(err()));
-            ExperimentReport report = new ExperimentReport(sections);
-            tables.write("outside", report::markdown, report::csv, report.charts());
+            Testbed testbed = options.createTestbed(experimentSize(), new ProgressPrinter(err()));
+            ExperimentReport report = new ExperimentReport(measure(testbed));
+            tables.write(
+                    "outside",
+                    out -> {
+                        testbed.rounds().printNotes(out);
+                        report.markdown(out);
+                    },
+                    report::csv,
+                    report.charts());
             return 0;
         } catch (IOException e) {
             return fail("the cluster failed: " + e.getMessage());
         }
     }
 
-    private List<ExperimentResult> measure(ProgressPrinter progress)
+    private List<ExperimentResult> measure(Testbed testbed)
             throws IOException, InterruptedException {
-        Testbed testbed = options.createTestbed(experimentSize(), progress);
         List<ExperimentResult> sections = new ArrayList<>();
         if (only.contains(Experiment.sick)) {
             sections.add(sickNode.createExperiment(testbed).measure());

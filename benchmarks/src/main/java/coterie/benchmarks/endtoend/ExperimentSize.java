@@ -70,11 +70,11 @@ record ExperimentSize(
                     List.of(Duration.ofMillis(200), Duration.ofMillis(300), Duration.ofMillis(200)),
                     Duration.ofMillis(500));
 
-    ExperimentSize withRuns(int newRuns) {
+    ExperimentSize withRuns(int newRuns, Duration newRunDuration) {
         return new ExperimentSize(
                 newRuns,
                 warmup,
-                runDuration,
+                newRunDuration,
                 jitWarmup,
                 maxKeys,
                 maxBytes,

@@ -20,6 +20,11 @@ enum NodeEvent {
         return this != BACKUP && this != JOIN && this != LEAVE;
     }
 
+    /** Whether the event leaves nothing behind that would change a second one. */
+    boolean isRepeatable() {
+        return this != BACKUP && this != JOIN && this != LEAVE;
+    }
+
     /** The name on the command line and in reports. */
     @Override
     public String toString() {

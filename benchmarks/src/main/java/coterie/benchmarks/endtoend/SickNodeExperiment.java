@@ -4,6 +4,7 @@ import static coterie.benchmarks.endtoend.SickNodeReport.ALL_NODES;
 import static coterie.benchmarks.endtoend.SickNodeReport.HEALTHY_NODES;
 
 import coterie.benchmarks.endtoend.SickNodeReport.Sample;
+import coterie.benchmarks.harness.Rounds;
 import coterie.benchmarks.load.AdminProbe;
 import coterie.benchmarks.load.Balancer;
 import coterie.benchmarks.load.PayloadGenerator;
@@ -105,6 +106,10 @@ final class SickNodeExperiment {
         // At a low rate, the JIT compilers need longer than in the other experiments.
         Duration warmup = testbed.size().jitWarmup().multipliedBy(3).dividedBy(2);
         var _ = measureEvent(cluster, NodeEvent.CALM, isEtcd ? Duration.ZERO : warmup);
+        Rounds rounds = testbed.rounds();
+        rounds.awaitCompilation(
+                cluster.system().title,
+                () -> measureEvent(cluster, NodeEvent.CALM, testbed.size().runDuration()));
         List<Sample> samples = new ArrayList<>();
         for (NodeEvent event : events) {
             if (isEtcd && !event.appliesToEtcd()) {
@@ -113,7 +118,13 @@ final class SickNodeExperiment {
             if (event == NodeEvent.LEAVE && !events.contains(NodeEvent.JOIN)) {
                 cluster.join();
             }
-            for (Sample sample : measureEvent(cluster, event, length)) {
+            String name = event + ", " + cluster.system().title;
+            Rounds.Round<List<Sample>> round = () -> measureEvent(cluster, event, length);
+            List<Sample> kept =
+                    event.isRepeatable()
+                            ? rounds.measure(name, round)
+                            : rounds.measureOnce(name, round);
+            for (Sample sample : kept) {
                 testbed.progress().println(sample.describe());
                 samples.add(sample);
             }

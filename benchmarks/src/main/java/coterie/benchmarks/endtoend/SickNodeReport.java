@@ -15,11 +15,11 @@ import coterie.benchmarks.load.VariantSummary;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /** The table and the chart of {@link SickNodeExperiment}. */
 record SickNodeReport(List<Sample> samples) {
@@ -80,10 +80,15 @@ record SickNodeReport(List<Sample> samples) {
     ExperimentResult result(String title, List<String> notes) {
         String legend =
                 "a cell counts the requests that failed + those that succeeded after over 300 ms";
+        List<String> lines = new ArrayList<>(List.of(legend));
+        lines.addAll(notes);
+        if (find(NodeEvent.CALM, sample -> sample.failedOrSlow() > 0).isPresent()) {
+            lines.add("requests failed or were slow without a fault: lower --rate");
+        }
         return new ExperimentResult(
                 "sick",
                 title,
-                Stream.concat(Stream.of(legend), notes.stream()).toList(),
+                lines,
                 samples.stream().map(Sample::summary).toList(),
                 Optional.of(chart(title)),
                 Optional.of(table()));

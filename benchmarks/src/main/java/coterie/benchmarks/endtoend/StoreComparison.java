@@ -3,6 +3,7 @@ package coterie.benchmarks.endtoend;
 import static coterie.benchmarks.harness.Formats.format;
 import static coterie.benchmarks.harness.Formats.formatOrElse;
 
+import coterie.benchmarks.harness.PairedRatio;
 import coterie.benchmarks.load.ConsistencySettings;
 import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.Mix;
@@ -100,10 +101,7 @@ final class StoreComparison {
         }
         if (parts.contains(Part.mixed)) {
             List<Testbed.Case> withDefaults = storesAndStrongKeys(Mix.A);
-            withDefaults.add(
-                    1,
-                    siblingsCase.with(
-                            testbed.closedLoop("Coterie, default settings", Mix.A, 2, 2)));
+            withDefaults.add(1, defaultsCase());
             sections.addFirst(compare("mixed", "50% reads", withDefaults));
         }
         if (parts.contains(Part.reads)) {
@@ -127,7 +125,7 @@ final class StoreComparison {
     private ExperimentResult compareAtRate(int requestsPerSecond)
             throws IOException, InterruptedException {
         List<Testbed.Case> stores = new ArrayList<>(storeCases);
-        stores.add(1, strongCase());
+        stores.addAll(1, List.of(defaultsCase(), strongCase()));
         Duration duration = testbed.size().runDuration().multipliedBy(EQUAL_RATE_DURATION_FACTOR);
         List<Testbed.Case> cases = new ArrayList<>();
         for (Testbed.Case store : stores) {
@@ -136,7 +134,7 @@ final class StoreComparison {
                             store.bench().withDurations(testbed.size().warmup(), duration),
                             store.atRate(store.name(), requestsPerSecond).trial()));
         }
-        List<VariantSummary> rows = testbed.measureInterleaved(cases);
+        List<VariantSummary> rows = testbed.measureCompiled("fixed rate", cases);
         List<String> notes = new ArrayList<>();
         for (VariantSummary row : rows) {
             double millis = row.percentileMillis(OperationStats::latencies, 99.9).value();
@@ -150,6 +148,10 @@ final class StoreComparison {
                 format("50%% reads at %,d requests a second", requestsPerSecond),
                 notes,
                 rows);
+    }
+
+    private Testbed.Case defaultsCase() {
+        return siblingsCase.with(testbed.closedLoop("Coterie, default settings", Mix.A, 2, 2));
     }
 
     /** Loads and warms up the strong keys on first use. */
@@ -225,24 +227,34 @@ final class StoreComparison {
 
     /**
      * Measures the cases, and reports the throughput of the first relative to each of the others.
-     * An unmeasured first run warms up the JIT compilers.
      */
     private ExperimentResult compare(String name, String title, List<Testbed.Case> cases)
             throws IOException, InterruptedException {
-        for (Testbed.Case loadCase : cases) {
-            RunResult _ = loadCase.measure(0);
-        }
-        List<VariantSummary> rows = testbed.measureInterleaved(cases);
+        List<VariantSummary> rows = testbed.measureCompiled(title, cases);
         VariantSummary first = rows.getFirst();
-        List<String> ratios =
-                rows.stream()
-                        .skip(1)
-                        .map(other ->
-                                format(
-                                        "%s: %.2f times %s",
-                                        first.name(), first.ratioTo(other), other.name()))
-                        .toList();
+        List<String> ratios = new ArrayList<>();
+        for (VariantSummary other : rows.subList(1, rows.size())) {
+            ratios.add(
+                    format("%s: %.2f times %s", first.name(), first.ratioTo(other), other.name()));
+        }
+        for (int i = 0; i < rows.size(); i++) {
+            for (VariantSummary other : rows.subList(i + 1, rows.size())) {
+                ratios.add(
+                        rows.get(i).name().startsWith(COTERIE_LABEL)
+                                ? pairedRatios(rows.get(i), other)
+                                : pairedRatios(other, rows.get(i)));
+            }
+        }
         return new ExperimentResult(name, title, ratios, rows);
+    }
+
+    private static String pairedRatios(VariantSummary row, VariantSummary baseline) {
+        return format(
+                "paired rounds, %s ÷ %s: throughput %s, CPU time %s",
+                row.name(),
+                baseline.name(),
+                PairedRatio.describe(row.results(), baseline.results(), RunResult::throughput),
+                PairedRatio.describe(row.results(), baseline.results(), RunResult::serverMicros));
     }
 
     private ExperimentResult measureTailLatency() throws IOException, InterruptedException {

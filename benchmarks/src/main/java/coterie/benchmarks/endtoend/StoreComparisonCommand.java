@@ -128,6 +128,7 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
                     "peers",
                     out -> {
                         setupNotes.forEach(line -> out.println("- " + line));
+                        testbed.rounds().printNotes(out);
                         report.markdown(out);
                     },
                     report::csv,

@@ -1,6 +1,7 @@
 package coterie.benchmarks.endtoend;
 
 import coterie.benchmarks.harness.ProgressPrinter;
+import coterie.benchmarks.harness.Rounds;
 import coterie.benchmarks.load.ClientContexts;
 import coterie.benchmarks.load.ConsistencySettings;
 import coterie.benchmarks.load.KeyDistribution;
@@ -14,6 +15,7 @@ import coterie.benchmarks.load.Variant;
 import coterie.benchmarks.load.VariantSummary;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -29,6 +31,7 @@ record Testbed(
         ExperimentSize size,
         KeyDistribution.Name distribution,
         long seed,
+        Rounds rounds,
         ProgressPrinter progress) {
 
     /** The number of nodes in each cluster. */
@@ -189,12 +192,33 @@ record Testbed(
             throws IOException, InterruptedException {
         List<VariantSummary> rows = cases.stream().map(Case::newSummary).toList();
         for (int run = 1; run <= size.runs(); run++) {
+            int number = run;
+            List<RunResult> round =
+                    rounds.measure(
+                            "round " + run + " with " + cases.getFirst().name(),
+                            () -> runEach(cases, number));
             for (int i = 0; i < cases.size(); i++) {
-                rows.get(i).add(cases.get(i).measure(run));
-                requireNodesAlive(cases.get(i));
+                rows.get(i).add(round.get(i));
             }
         }
         return rows;
+    }
+
+    /** Like {@link #measureInterleaved}, once the code of these cases has been compiled. */
+    List<VariantSummary> measureCompiled(String name, List<Case> cases)
+            throws IOException, InterruptedException {
+        rounds.awaitCompilation(name, () -> runEach(cases, 0));
+        return measureInterleaved(cases);
+    }
+
+    private List<RunResult> runEach(List<Case> cases, int run)
+            throws IOException, InterruptedException {
+        List<RunResult> results = new ArrayList<>();
+        for (Case load : cases) {
+            results.add(load.measure(run));
+            requireNodesAlive(load);
+        }
+        return results;
     }
 
     /** Measures one run without a pause, which can be long enough to include flushes to LMDB. */

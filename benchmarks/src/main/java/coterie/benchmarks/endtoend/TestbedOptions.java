@@ -1,14 +1,19 @@
 package coterie.benchmarks.endtoend;
 
 import coterie.benchmarks.harness.LauncherOption;
+import coterie.benchmarks.harness.PatienceOption;
 import coterie.benchmarks.harness.ProgressPrinter;
+import coterie.benchmarks.harness.Rounds;
 import coterie.benchmarks.load.KeyDistribution;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The command-line options that configure a {@link Testbed}. */
 final class TestbedOptions {
+    private static final int MAX_SECONDS = 300;
+
     @Option(names = "--short", description = "Fewer keys, shorter runs, fewer rates.")
     private boolean isShort;
 
@@ -25,6 +30,12 @@ final class TestbedOptions {
     private @Nullable Integer runs;
 
     @Option(
+            names = "--seconds",
+            paramLabel = "SECONDS",
+            description = "The duration of each run. Default: 4, or 0.7 with --short.")
+    private @Nullable Integer seconds;
+
+    @Option(
             names = "--distribution",
             defaultValue = "zipfian",
             description =
@@ -39,15 +50,23 @@ final class TestbedOptions {
             description = "The seed of the random choice of keys. Default: 1.")
     private long seed;
 
+    @Mixin private final PatienceOption patience = new PatienceOption();
     @Mixin private final LauncherOption launcher = new LauncherOption();
 
     ExperimentSize experimentSize() {
         ExperimentSize size =
                 isTiny ? ExperimentSize.TINY : isShort ? ExperimentSize.SHORT : ExperimentSize.FULL;
-        return runs == null ? size : size.withRuns(runs);
+        if (seconds != null && (seconds < 1 || seconds > MAX_SECONDS)) {
+            throw new IllegalArgumentException(
+                    "--seconds must be from 1 to " + MAX_SECONDS + ", not " + seconds);
+        }
+        return size.withRuns(
+                runs == null ? size.runs() : runs,
+                seconds == null ? size.runDuration() : Duration.ofSeconds(seconds));
     }
 
     Testbed createTestbed(ExperimentSize size, ProgressPrinter progress) {
-        return new Testbed(launcher.command(), size, distribution, seed, progress);
+        Rounds rounds = patience.createRounds(size.jitWarmup());
+        return new Testbed(launcher.command(), size, distribution, seed, rounds, progress);
     }
 }

@@ -1,6 +1,7 @@
 package coterie.benchmarks.harness;
 
 import coterie.benchmarks.simulation.GitCommit;
+import coterie.cli.command.BuildVersion;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
@@ -27,10 +28,11 @@ final class RunMetadata {
      *
      * @param command the command line that started the benchmark
      */
-    static List<String> of(String command) throws InterruptedException {
+    static List<String> of(String command) throws IOException, InterruptedException {
         Runtime runtime = Runtime.getRuntime();
         return List.of(
                 "command: " + command,
+                "version: " + BuildVersion.current(),
                 "commit: " + GitCommit.current(),
                 "date: " + Instant.now().truncatedTo(ChronoUnit.MINUTES),
                 "took: "

@@ -4,12 +4,11 @@ import coterie.benchmarks.harness.ForkFlags;
 import coterie.replication.api.Quorum;
 import coterie.server.StartException;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.AuxCounters;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -33,8 +32,8 @@ import org.openjdk.jmh.infra.ThreadParams;
  * sockets, synced disks and strict quorums. Each JMH thread is a client.
  *
  * <p>Run from {@code benchmarks.jar}, each combination of parameters gets its own fork. A fork
- * needs most of a minute to warm up, so {@link QuorumsCommand} instead passes a schedule that
- * assigns a case to each iteration.
+ * needs most of a minute to warm up, so {@link QuorumsCommand} instead sends one fork a case
+ * for each iteration.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.Throughput)
@@ -54,9 +53,6 @@ import org.openjdk.jmh.infra.ThreadParams;
         jvmArgs = {"-XX:+UseZGC", "-Xmx1g"})
 public class QuorumBenchmark {
 
-    /** The system property that names a file with one {@link QuorumCase} for each iteration. */
-    static final String SCHEDULE_PROPERTY = "coterie.quorums.schedule";
-
     static final String DEFAULT_RATE = "600";
 
     private static final int WRITES_PER_READ_BACK = 4;
@@ -73,8 +69,9 @@ public class QuorumBenchmark {
     @Param(DEFAULT_RATE)
     public int rate;
 
-    private final @Nullable String scheduleFile = System.getProperty(SCHEDULE_PROPERTY);
-    private List<QuorumCase> cases = List.of();
+    private final @Nullable Integer feedPort = Integer.getInteger(CaseFeed.PORT_PROPERTY);
+    private List<QuorumSetting> settings = List.of();
+    private @Nullable QuorumCase currentCase;
     private int iteration = -1;
     private int writes;
     private @Nullable InProcessClient client;
@@ -90,16 +87,15 @@ public class QuorumBenchmark {
     }
 
     @Setup
-    public void loadCases() throws IOException {
+    public void loadCases() {
         if (rate < 1) {
             throw new IllegalArgumentException("rate must be at least 1, not " + rate);
         }
-        cases =
-                scheduleFile == null
-                        ? List.of(new QuorumCase(scenario, QuorumSetting.parse(nrw), workload))
-                        : Files.readAllLines(Path.of(scheduleFile)).stream()
-                                .map(QuorumCase::parse)
-                                .toList();
+        // A fork that is sent its cases gets all their settings, so that it can load their keys.
+        settings =
+                feedPort == null
+                        ? List.of(QuorumSetting.parse(nrw))
+                        : Stream.of(nrw.split(" ", -1)).map(QuorumSetting::parse).toList();
     }
 
     /** Runs in every thread, because JMH's threads would spin while one sets up shared state. */
@@ -107,18 +103,17 @@ public class QuorumBenchmark {
     public void nextCase(ThreadParams thread)
             throws StartException, InterruptedException, IOException {
         iteration++;
+        currentCase =
+                feedPort == null
+                        ? new QuorumCase(scenario, settings.getFirst(), workload)
+                        : CaseFeed.await(feedPort, iteration);
         // Spreads the clients' read-backs evenly over time.
         writes = thread.getThreadIndex();
         int n = currentCase().setting().n();
-        List<QuorumSetting> settings =
-                cases.stream()
-                        .map(QuorumCase::setting)
-                        .filter(setting -> setting.n() == n)
-                        .toList();
         InProcessCluster cluster =
                 InProcessCluster.shared(
                         new ClusterSetup(n, LatencyProfile.NONE, NodeCondition.QUIET, true),
-                        settings);
+                        settings.stream().filter(setting -> setting.n() == n).toList());
         currentCase().scenario().applyTo(cluster);
         client = new InProcessClient(cluster, thread.getThreadIndex(), thread.getThreadCount());
     }
@@ -187,7 +182,7 @@ public class QuorumBenchmark {
     private boolean recordOutcome(boolean succeeded, Counters counters) {
         if (succeeded) {
             counters.succeeded++;
-        } else if (scheduleFile != null) {
+        } else if (feedPort != null) {
             counters.failed++;
         } else {
             // JMH's score would count a failed request as a success. Only QuorumsCommand corrects
@@ -198,7 +193,7 @@ public class QuorumBenchmark {
     }
 
     private QuorumCase currentCase() {
-        return cases.get(iteration % cases.size());
+        return Objects.requireNonNull(currentCase);
     }
 
     private InProcessClient client() {

@@ -27,11 +27,19 @@ enum QuorumMetric {
         return name().toLowerCase(Locale.ROOT);
     }
 
+    /** Returns the runs that contribute to this metric. */
+    List<QuorumRun> select(List<QuorumRun> runs, Scenario scenario, QuorumSetting setting) {
+        return runs.stream()
+                .filter(run -> run.quorumCase().scenario() == scenario)
+                .filter(run -> includesCase(run.quorumCase(), setting))
+                .toList();
+    }
+
     /**
      * Whether a case contributes to this metric of the setting. Settings with the same N and R
      * share read results, and those with the same N and W share write results.
      */
-    boolean includesCase(QuorumCase quorumCase, QuorumSetting setting) {
+    private boolean includesCase(QuorumCase quorumCase, QuorumSetting setting) {
         boolean sameR = quorumCase.setting().readQuorum().equals(setting.readQuorum());
         boolean sameW = quorumCase.setting().writeQuorum().equals(setting.writeQuorum());
         boolean paced = quorumCase.workload() == QuorumWorkload.PACED;

@@ -10,7 +10,9 @@ import coterie.benchmarks.harness.ResultTable;
 import coterie.benchmarks.quorums.QuorumResults.Estimate;
 import java.io.PrintWriter;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -34,13 +36,10 @@ record QuorumReport(QuorumResults results) {
 
     void markdown(PrintWriter out) {
         out.printf("%nParentheses hold 95%% confidence intervals. A dash means too few samples.%n");
+        printSummary(out);
         out.printf("%n### Stale reads and failures tolerated%n%n");
         ResultTable<QuorumSetting> guarantees =
-                new ResultTable<QuorumSetting>()
-                        .column("N", QuorumSetting::n)
-                        .column("R", QuorumSetting::r)
-                        .column("W", QuorumSetting::w)
-                        .column("W + R > N", setting -> setting.quorumsOverlap() ? "yes" : "no")
+                settingsTable()
                         .column(
                                 "Failures tolerated: reads, writes",
                                 setting ->
@@ -50,9 +49,7 @@ record QuorumReport(QuorumResults results) {
         for (Scenario scenario : results.scenarios()) {
             guarantees.column(
                     "Stale: " + scenario.label().replace('-', ' '),
-                    setting ->
-                            formatStaleReads(
-                                    results.get(scenario, setting, QuorumMetric.STALE_PERCENT)));
+                    staleReadCells(scenario));
         }
         guarantees.printMarkdown(results.settings(), out);
         for (Scenario scenario : results.scenarios()) {
@@ -66,6 +63,39 @@ record QuorumReport(QuorumResults results) {
                     .column("Latency samples", "%,d", row -> row.p50().samples())
                     .printMarkdown(costRows(scenario), out);
         }
+    }
+
+    /** Delays would limit throughput by the number of clients, but they reveal who waits. */
+    private void printSummary(PrintWriter out) {
+        Scenario fastest = Collections.min(results.scenarios());
+        Scenario slowest = Collections.max(results.scenarios());
+        out.printf(
+                "%n### Summary%n%nThroughput: %s. Median latency and stale reads: %s.%n%n",
+                fastest.title().toLowerCase(Locale.ROOT), slowest.title().toLowerCase(Locale.ROOT));
+        settingsTable()
+                .column("Reads/s", cells(fastest, QuorumMetric.READS_PER_SECOND))
+                .column("Writes/s", cells(fastest, QuorumMetric.WRITES_PER_SECOND))
+                .column("Median read, ms", cells(slowest, QuorumMetric.READ_P50_MS))
+                .column("Median write, ms", cells(slowest, QuorumMetric.WRITE_P50_MS))
+                .column("Stale reads", staleReadCells(slowest))
+                .printMarkdown(results.settings(), out);
+    }
+
+    private static ResultTable<QuorumSetting> settingsTable() {
+        return new ResultTable<QuorumSetting>()
+                .column("N", QuorumSetting::n)
+                .column("R", QuorumSetting::r)
+                .column("W", QuorumSetting::w)
+                .column("W + R > N", setting -> setting.quorumsOverlap() ? "yes" : "no");
+    }
+
+    private Function<QuorumSetting, String> cells(Scenario scenario, QuorumMetric metric) {
+        return setting -> cell(results.get(scenario, setting, metric), "");
+    }
+
+    private Function<QuorumSetting, String> staleReadCells(Scenario scenario) {
+        return setting ->
+                formatStaleReads(results.get(scenario, setting, QuorumMetric.STALE_PERCENT));
     }
 
     private Collection<CostRow> costRows(Scenario scenario) {

@@ -1,6 +1,7 @@
 package coterie.benchmarks.quorums;
 
 import coterie.benchmarks.charts.MeasuredValue;
+import coterie.benchmarks.harness.Formats;
 import coterie.benchmarks.harness.ResultTable;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -41,13 +42,9 @@ record QuorumResults(List<Estimate> estimates) {
      * many requests of the same run.
      */
     private static Estimate estimate(Row row, QuorumMetric metric, List<QuorumRun> allRuns) {
-        List<QuorumRun> runs =
-                allRuns.stream()
-                        .filter(run -> run.quorumCase().scenario() == row.scenario())
-                        .filter(run -> metric.includesCase(run.quorumCase(), row.setting()))
-                        .toList();
+        List<QuorumRun> runs = metric.select(allRuns, row.scenario(), row.setting());
         long samples = runs.stream().mapToLong(metric::sampleCount).sum();
-        double value = samples < metric.minSamples() ? Double.NaN : metric.compute(runs);
+        double value = samples < metric.minSamples() ? Double.NaN : round(metric.compute(runs));
         if (runs.size() < 2 || Double.isNaN(value)) {
             return new Estimate(
                     row, metric, new MeasuredValue(value, Double.NaN, Double.NaN), samples);
@@ -64,8 +61,13 @@ record QuorumResults(List<Estimate> estimates) {
         return new Estimate(
                 row,
                 metric,
-                new MeasuredValue(value, values[tail], values[RESAMPLES - 1 - tail]),
+                new MeasuredValue(value, round(values[tail]), round(values[RESAMPLES - 1 - tail])),
                 samples);
+    }
+
+    /** Rounds before any use, so that saved results give the same tables and charts. */
+    private static double round(double value) {
+        return Double.parseDouble(Formats.format("%.4g", value));
     }
 
     List<Scenario> scenarios() {

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Orders the iterations of a fork. All scenarios with the same N share one cluster. Every round
@@ -18,25 +20,31 @@ import java.util.function.Function;
 record QuorumSchedule(
         List<Scenario> scenarios, List<QuorumSetting> settings, int rounds, int warmUpIterations) {
 
-    record Step(QuorumCase quorumCase, boolean isMeasured) {}
+    /** One round's cases in one scenario, and the unmeasured ones that precede them. */
+    record Visit(List<QuorumCase> settling, List<QuorumCase> measured) {}
 
-    List<Step> steps(int fork) {
-        Random random = new Random(fork);
-        List<Step> steps = new ArrayList<>();
-        for (int n : settings.stream().map(QuorumSetting::n).distinct().toList()) {
-            if (steps.isEmpty()) {
-                addWarmUp(steps, n, random);
-            }
-            addRounds(steps, scenario -> throughputCases(scenario, n), rounds, random);
-            // At N = 3, three settings contribute latency samples to each R and W. At N = 5,
-            // usually only one does, so it gets twice the rounds.
-            addRounds(
-                    steps,
-                    scenario -> pacedCases(scenario, n),
-                    n == 3 ? rounds : 2 * rounds,
-                    random);
-        }
-        return steps;
+    List<Integer> clusterSizes() {
+        return settings.stream().map(QuorumSetting::n).distinct().toList();
+    }
+
+    /** Includes those of the unmeasured cases, which also need keys. */
+    Stream<QuorumSetting> allSettings() {
+        return Stream.concat(
+                settings.stream(), clusterSizes().stream().map(n -> new QuorumSetting(n, n, n)));
+    }
+
+    List<Visit> visits(int n, Random random) {
+        List<Visit> visits = new ArrayList<>();
+        addRounds(visits, scenario -> throughputCases(scenario, n), rounds, random);
+        // At N = 3, three settings contribute latency samples to each R and W. At N = 5,
+        // usually only one does, so it gets twice the rounds.
+        addRounds(visits, scenario -> pacedCases(scenario, n), n == 3 ? rounds : 2 * rounds, random);
+        return visits;
+    }
+
+    /** Returns the cases that run the most code, and so reveal pending compilation. */
+    List<QuorumCase> throughputCases(int n) {
+        return scenarios.stream().flatMap(each -> throughputCases(each, n).stream()).toList();
     }
 
     private List<QuorumCase> throughputCases(Scenario scenario, int n) {
@@ -69,7 +77,8 @@ record QuorumSchedule(
         return List.copyOf(cases.values());
     }
 
-    private void addWarmUp(List<Step> steps, int n, Random random) {
+    List<QuorumCase> warmUp(Random random) {
+        int n = settings.getFirst().n();
         List<QuorumCase> cases = new ArrayList<>();
         for (Scenario scenario : scenarios) {
             cases.addAll(throughputCases(scenario, n));
@@ -77,22 +86,23 @@ record QuorumSchedule(
             cases.addAll(pacedCases(scenario, n));
         }
         Collections.shuffle(cases, random);
-        for (int i = 0; i < warmUpIterations; i++) {
-            steps.add(new Step(cases.get(i % cases.size()), false));
-        }
+        return IntStream.range(0, warmUpIterations)
+                .mapToObj(i -> cases.get(i % cases.size()))
+                .toList();
     }
 
     private void addRounds(
-            List<Step> steps,
+            List<Visit> visits,
             Function<Scenario, List<QuorumCase>> casesOf,
             int count,
             Random random) {
         for (int round = 0; round < count; round++) {
             for (Scenario scenario : shuffled(scenarios, random)) {
                 List<QuorumCase> cases = casesOf.apply(scenario);
-                steps.add(settlingStep(cases.getFirst()));
-                steps.add(settlingStep(cases.getLast()));
-                shuffled(cases, random).forEach(next -> steps.add(new Step(next, true)));
+                visits.add(
+                        new Visit(
+                                List.of(settling(cases.getFirst()), settling(cases.getLast())),
+                                shuffled(cases, random)));
             }
         }
     }
@@ -101,11 +111,9 @@ record QuorumSchedule(
      * Nodes rank their peers by recent latency. Requests to all replicas replace what they learned
      * in the previous scenario.
      */
-    private static Step settlingStep(QuorumCase next) {
+    private static QuorumCase settling(QuorumCase next) {
         int n = next.setting().n();
-        return new Step(
-                new QuorumCase(next.scenario(), new QuorumSetting(n, n, n), next.workload()),
-                false);
+        return new QuorumCase(next.scenario(), new QuorumSetting(n, n, n), next.workload());
     }
 
     private static <T> List<T> shuffled(List<T> items, Random random) {

@@ -4,8 +4,10 @@ import static coterie.benchmarks.harness.Formats.format;
 
 import coterie.benchmarks.charts.Chart;
 import coterie.benchmarks.harness.BenchmarkCommand;
+import coterie.benchmarks.harness.PatienceOption;
+import coterie.benchmarks.harness.ProgressPrinter;
+import coterie.benchmarks.harness.Rounds;
 import coterie.benchmarks.harness.TableOptions;
-import coterie.benchmarks.harness.TempDirectory;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -13,13 +15,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
+import java.util.Random;
 import org.jspecify.annotations.Nullable;
-import org.openjdk.jmh.results.IterationResult;
-import org.openjdk.jmh.results.RunResult;
-import org.openjdk.jmh.runner.Runner;
-import org.openjdk.jmh.runner.RunnerException;
-import org.openjdk.jmh.runner.options.Options;
+import org.openjdk.jmh.runner.options.ChainedOptionsBuilder;
 import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
 import picocli.CommandLine.Command;
@@ -33,7 +31,7 @@ import picocli.CommandLine.Option;
         sortOptions = false,
         description = {
             "Compares choices of N, R and W by throughput, latency, stale reads and failures"
-                    + " tolerated, in about six minutes.",
+                    + " tolerated, in about seven minutes.",
             "It runs real nodes in a JMH fork: on loopback, with link delays, and with one replica"
                     + " that is also 10 ms slower. Failed requests are left out of all figures, and"
                     + " make the exit status 1."
@@ -107,16 +105,15 @@ public final class QuorumsCommand extends BenchmarkCommand {
                     "Measure nothing. Print the tables of a saved quorums.csv, and draw its charts beside it.")
     private @Nullable Path redraw;
 
+    @Mixin private final PatienceOption patience = new PatienceOption();
     @Mixin private final TableOptions tables = new TableOptions();
 
     @Override
     protected int run() throws InterruptedException {
         try {
             return redraw == null ? measure() : redraw(redraw);
-        } catch (RunnerException e) {
-            return fail("the benchmark failed: " + e.getMessage());
         } catch (IOException e) {
-            return fail("cannot read or write the results: " + e);
+            return fail((redraw == null ? "the benchmark failed: " : "cannot read or write the results: ") + e);
         }
     }
 
@@ -132,13 +129,14 @@ public final class QuorumsCommand extends BenchmarkCommand {
         return 0;
     }
 
-    private int measure() throws RunnerException, IOException, InterruptedException {
+    private int measure() throws IOException, InterruptedException {
         QuorumSchedule schedule = schedule();
-        List<QuorumRun> measured = new ArrayList<>();
+        Rounds rounds = patience.createRounds(duration(warmup));
+        List<List<QuorumRun>> visits = new ArrayList<>();
         for (int fork = 0; fork < forks; fork++) {
-            measured.addAll(
-                    runFork(format("fork %d of %d", fork + 1, forks), schedule.steps(fork)));
+            visits.addAll(runFork(fork, schedule, rounds));
         }
+        List<QuorumRun> measured = visits.stream().flatMap(List::stream).toList();
         QuorumResults results =
                 QuorumResults.of(schedule.scenarios(), schedule.settings(), measured);
         QuorumReport report = new QuorumReport(results);
@@ -147,7 +145,9 @@ public final class QuorumsCommand extends BenchmarkCommand {
                 NAME,
                 out -> {
                     out.println("- failed requests: " + failed);
+                    rounds.printNotes(out);
                     report.markdown(out);
+                    new QuorumRatios(schedule, visits).markdown(out);
                 },
                 results::csv,
                 report.charts());
@@ -185,43 +185,44 @@ public final class QuorumsCommand extends BenchmarkCommand {
         }
     }
 
-    private List<QuorumRun> runFork(String name, List<QuorumSchedule.Step> steps)
-            throws RunnerException, IOException {
-        RunResult result;
-        try (TempDirectory directory = TempDirectory.create()) {
-            Path file = directory.path().resolve("schedule");
-            Files.write(file, steps.stream().map(step -> step.quorumCase().encode()).toList());
-            result =
-                    new Runner(options(steps, file), new ForkProgress(name, steps, err()))
-                            .runSingle();
+    private List<List<QuorumRun>> runFork(int index, QuorumSchedule schedule, Rounds rounds)
+            throws IOException, InterruptedException {
+        ProgressPrinter progress = new ProgressPrinter(err());
+        Random random = new Random(index);
+        List<List<QuorumRun>> measured = new ArrayList<>();
+        try (QuorumFork fork = new QuorumFork(options(schedule), err())) {
+            progress.println("warming up");
+            var _ = fork.run(schedule.warmUp(random));
+            for (int n : schedule.clusterSizes()) {
+                String name = format("fork %d of %d, N = %d", index + 1, forks, n);
+                rounds.awaitCompilation(name, () -> fork.run(schedule.throughputCases(n)));
+                List<QuorumSchedule.Visit> visits = schedule.visits(n, random);
+                for (int i = 0; i < visits.size(); i++) {
+                    List<QuorumCase> cases = visits.get(i).measured();
+                    String visit = name + ", " + cases.getFirst().scenario().label();
+                    progress.announceRun(visit, i + 1, visits.size());
+                    var _ = fork.run(visits.get(i).settling());
+                    measured.add(rounds.measure(visit, () -> fork.run(cases)));
+                }
+            }
         }
-        List<IterationResult> iterations =
-                List.copyOf(result.getBenchmarkResults().iterator().next().getIterationResults());
-        return IntStream.range(0, steps.size())
-                .filter(i -> steps.get(i).isMeasured())
-                .mapToObj(i -> QuorumRun.of(steps.get(i).quorumCase(), iterations.get(i)))
-                .toList();
+        return measured;
     }
 
-    private Options options(List<QuorumSchedule.Step> steps, Path file) {
+    private ChainedOptionsBuilder options(QuorumSchedule schedule) {
         // With a single value for each parameter, JMH starts one fork. The fork gets this JVM's
         // flags, which the report lists.
-        QuorumCase first = steps.getFirst().quorumCase();
+        List<String> labels = schedule.allSettings().map(QuorumSetting::label).toList();
         List<String> flags = ManagementFactory.getRuntimeMXBean().getInputArguments();
         return new OptionsBuilder()
                 .include(QuorumBenchmark.class.getName())
-                .param("scenario", first.scenario().name())
-                .param("nrw", first.setting().label())
-                .param("workload", first.workload().name())
+                .param("scenario", Scenario.LOOPBACK.name())
+                .param("nrw", String.join(" ", labels))
+                .param("workload", QuorumWorkload.READ.name())
                 .param("rate", Integer.toString(rate))
                 .jvmArgs(flags.toArray(String[]::new))
-                .jvmArgsAppend("-D" + QuorumBenchmark.SCHEDULE_PROPERTY + "=" + file)
                 .threads(clients)
-                .warmupIterations(0)
-                .measurementIterations(steps.size())
                 .measurementTime(TimeValue.milliseconds(duration(seconds).toMillis()))
-                .addProfiler(LatencyProfiler.class)
-                .shouldFailOnError(true)
-                .build();
+                .addProfiler(LatencyProfiler.class);
     }
 }

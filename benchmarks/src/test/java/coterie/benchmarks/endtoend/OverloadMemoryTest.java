@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.benchmarks.harness.ProgressPrinter;
+import coterie.benchmarks.harness.Rounds;
 import coterie.benchmarks.load.ClassPathLauncher;
 import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.Mix;
@@ -118,6 +119,7 @@ class OverloadMemoryTest {
                 ExperimentSize.FULL,
                 KeyDistribution.Name.uniform,
                 1,
+                new Rounds(Duration.ZERO),
                 new ProgressPrinter(new PrintWriter(Writer.nullWriter())));
     }
 

@@ -31,6 +31,18 @@ class SickNodeReportTest {
         assertThat(result.chart().orElseThrow().svg()).contains(">60<");
     }
 
+    @Test
+    void aSlowRequestWithoutAFaultIsPointedOut() {
+        OperationStats stats = new OperationStats(false);
+        Sample calm = new Sample(NodeEvent.CALM, SickSystem.COTERIE, ALL_NODES, 1, stats);
+        SickNodeReport report = new SickNodeReport(List.of(calm));
+
+        record(stats, 200, 1);
+        assertThat(report.result("title", List.of()).notes()).hasSize(1);
+        record(stats, 200, 301);
+        assertThat(report.result("title", List.of()).notes().getLast()).endsWith("lower --rate");
+    }
+
     private static void record(OperationStats stats, int status, long millis) {
         stats.recordResponse(
                 ClientOperation.read(0),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.benchmarks.harness.ProgressPrinter;
+import coterie.benchmarks.harness.Rounds;
 import coterie.benchmarks.load.CpuTimeReader;
 import coterie.benchmarks.load.Endpoint;
 import coterie.benchmarks.load.FakeCluster;
@@ -14,6 +15,7 @@ import coterie.benchmarks.load.SystemUnderTest;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -41,7 +43,8 @@ final class TestbedTest {
                             ExperimentSize.TINY,
                             KeyDistribution.Name.uniform,
                             1,
-                            new ProgressPrinter(new PrintWriter(new StringWriter())));
+                            new Rounds(Duration.ZERO),
+                new ProgressPrinter(new PrintWriter(new StringWriter())));
             SystemUnderTest servers =
                     new SystemUnderTest(
                             List.of(Endpoint.parse(cluster.url(0))),

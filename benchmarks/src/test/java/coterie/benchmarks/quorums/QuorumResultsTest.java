@@ -28,6 +28,31 @@ class QuorumResultsTest {
     }
 
     @Test
+    void theSummaryAndTheSavedValuesAreRounded() {
+        QuorumResults results =
+                results(writeRun(59_837.885, 1, 0), pacedRun(READ_ONE_WRITE_ONE, 10, 25));
+
+        assertThat(markdown(results)).contains("| 3 | 1 | 1 | no | – | 60,000 | 2.0 | 2.0 | 25% |");
+        assertThat(measurement(results, READ_ONE_WRITE_ONE, QuorumMetric.WRITES_PER_SECOND).value())
+                .isEqualTo(59_840);
+    }
+
+    @Test
+    void aQuorumIsComparedWithTheNextSmallerOne() {
+        QuorumRun slow = pacedRun(WRITE_ALL, 1, 0);
+        slow.writeLatencies().recordValueWithCount(8_000_000, 10);
+        List<QuorumRun> visit = List.of(slow, pacedRun(READ_ONE_WRITE_ONE, 10, 0));
+        QuorumSchedule schedule =
+                new QuorumSchedule(
+                        List.of(Scenario.LOOPBACK), List.of(WRITE_ALL, READ_ONE_WRITE_ONE), 3, 0);
+        StringWriter text = new StringWriter();
+
+        new QuorumRatios(schedule, List.of(visit, visit, visit)).markdown(new PrintWriter(text));
+
+        assertThat(text.toString()).contains("| Loopback | 3 | 3 | 1 | – | 4.00× (4.00–4.00) |");
+    }
+
+    @Test
     void oneRunHasNoErrorBar() {
         assertThat(markdown(results(writeRun(12_345, 1, 0))))
                 .contains("| N = 3, write, W = 1 | 12,000 | – |");

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -33,7 +34,7 @@ class QuorumsCommandTest {
         assertThat(command.run(arguments)).as(command::err).isZero();
 
         assertThat(command.out())
-                .contains("failed requests: 0", "| 3 | 1 | 3 | yes | 2, 0 | 0 of ");
+                .contains("- version: ", "failed requests: 0", "| 3 | 1 | 3 | yes | 2, 0 | 0 of ");
         assertThat(
                         QuorumResults.parse(Files.readAllLines(directory.resolve("quorums.csv")))
                                 .estimates())
@@ -50,9 +51,8 @@ class QuorumsCommandTest {
                                 QuorumSetting.COMPARISON_SETTINGS,
                                 2,
                                 10)
-                        .steps(0).stream()
-                                .filter(QuorumSchedule.Step::isMeasured)
-                                .map(QuorumSchedule.Step::quorumCase)
+                        .visits(3, new Random(0)).stream()
+                                .flatMap(visit -> visit.measured().stream())
                                 .filter(quorumCase -> quorumCase.workload() == QuorumWorkload.PACED)
                                 .map(QuorumCase::setting)
                                 .filter(setting -> setting.n() == 3)
@@ -67,30 +67,28 @@ class QuorumsCommandTest {
 
     @Test
     void everyRoundVisitsAllScenariosAndSettlesAfterEachChange() {
-        List<QuorumSchedule.Step> steps =
+        List<QuorumSchedule.Visit> visits =
                 new QuorumSchedule(
                                 List.of(Scenario.values()),
                                 List.of(new QuorumSetting(3, 2, 2)),
                                 4,
                                 0)
-                        .steps(0);
+                        .visits(3, new Random(0));
 
         for (QuorumWorkload workload : QuorumWorkload.values()) {
             assertThat(
-                            steps.stream()
-                                    .filter(step ->
-                                            step.isMeasured()
-                                                    && step.quorumCase().workload() == workload)
-                                    .map(step -> step.quorumCase().scenario())
+                            visits.stream()
+                                    .flatMap(visit -> visit.measured().stream())
+                                    .filter(quorumCase -> quorumCase.workload() == workload)
+                                    .map(QuorumCase::scenario)
                                     .gather(Gatherers.windowFixed(Scenario.values().length)))
                     .hasSize(4)
                     .allSatisfy(round -> assertThat(round).containsOnly(Scenario.values()));
         }
-        for (int i = 1; i < steps.size(); i++) {
-            if (steps.get(i).isMeasured()) {
-                assertThat(steps.get(i).quorumCase().scenario())
-                        .isEqualTo(steps.get(i - 1).quorumCase().scenario());
-            }
+        for (QuorumSchedule.Visit visit : visits) {
+            assertThat(visit.measured())
+                    .extracting(QuorumCase::scenario)
+                    .containsOnly(visit.settling().getLast().scenario());
         }
     }
 
@@ -99,6 +97,7 @@ class QuorumsCommandTest {
         "--settings=3/4/1, is not N/R/W",
         "--scenarios=wan, is not one of",
         "--seconds=NaN, --seconds must be from 0.01 to 300",
+        "--patience=-1, --patience must be from 0 to 3600",
         "--clients=5000, --clients must be from 1 to 1000"
     })
     void invalidOptionsAreRejected(String option, String message) {

@@ -1,9 +1,10 @@
 package coterie.benchmarks.quorums;
 
 import java.io.PrintWriter;
+import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
-import java.util.List;
+import java.util.function.Consumer;
 import org.openjdk.jmh.infra.BenchmarkParams;
 import org.openjdk.jmh.infra.IterationParams;
 import org.openjdk.jmh.results.BenchmarkResult;
@@ -11,28 +12,23 @@ import org.openjdk.jmh.results.IterationResult;
 import org.openjdk.jmh.results.RunResult;
 import org.openjdk.jmh.runner.format.OutputFormat;
 
-/** Replaces JMH's output with a line for every 10%, and passes on the fork's error messages. */
-final class ForkProgress implements OutputFormat {
+/** Replaces JMH's output. It passes on each iteration's result, and the fork's error messages. */
+final class ForkOutput implements OutputFormat {
 
-    private final String forkLabel;
-    private final List<QuorumSchedule.Step> steps;
-    private final PrintWriter err;
-    private int lastPercent = -1;
+    private final Consumer<IterationResult> results;
+    private volatile PrintWriter err;
 
-    ForkProgress(String forkLabel, List<QuorumSchedule.Step> steps, PrintWriter err) {
-        this.forkLabel = forkLabel;
-        this.steps = steps;
+    ForkOutput(Consumer<IterationResult> results, PrintWriter err) {
+        this.results = results;
         this.err = err;
     }
 
-    @Override
-    public void iteration(BenchmarkParams benchmark, IterationParams params, int number) {
-        int percent = 10 * (10 * (number - 1) / steps.size());
-        if (percent != lastPercent) {
-            lastPercent = percent;
-            println(forkLabel + ", " + percent + "% done");
-        }
+    void mute() {
+        err = new PrintWriter(Writer.nullWriter());
     }
+
+    @Override
+    public void iteration(BenchmarkParams benchmark, IterationParams params, int number) {}
 
     @Override
     public void println(String line) {
@@ -74,7 +70,9 @@ final class ForkProgress implements OutputFormat {
             BenchmarkParams benchmark,
             IterationParams params,
             int number,
-            IterationResult result) {}
+            IterationResult result) {
+        results.accept(result);
+    }
 
     @Override
     public void startBenchmark(BenchmarkParams benchmark) {}

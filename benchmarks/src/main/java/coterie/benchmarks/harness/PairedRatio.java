@@ -1,0 +1,39 @@
+package coterie.benchmarks.harness;
+
+import static coterie.benchmarks.harness.Formats.format;
+
+import coterie.benchmarks.charts.MeasuredValue;
+import java.util.List;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+
+/** Compares two cases within each round, which cancels a drift in the machine's speed. */
+public final class PairedRatio {
+    private static final int MIN_ROUNDS = 3;
+
+    private PairedRatio() {}
+
+    /**
+     * Returns the median ratio with its range, and says if that range includes 1. Both lists have
+     * one result for each round.
+     */
+    public static <R> String describe(
+            List<R> results, List<R> baseline, ToDoubleFunction<R> metric) {
+        List<Double> ratios =
+                IntStream.range(0, results.size())
+                        .mapToObj(round ->
+                                metric.applyAsDouble(results.get(round))
+                                        / metric.applyAsDouble(baseline.get(round)))
+                        .toList();
+        if (ratios.isEmpty() || !ratios.stream().allMatch(Double::isFinite)) {
+            return "–";
+        }
+        MeasuredValue ratio = new Runs<>(ratios).medianWithRange(Double::doubleValue);
+        if (ratios.size() < MIN_ROUNDS) {
+            return format("%.2f× (too few rounds)", ratio.value());
+        }
+        return ratio.low() <= 1 && ratio.high() >= 1
+                ? format("within the spread (%.2f–%.2f)", ratio.low(), ratio.high())
+                : format("%.2f× (%.2f–%.2f)", ratio.value(), ratio.low(), ratio.high());
+    }
+}
