@@ -27,7 +27,13 @@ final class CaseFeed {
             input = new DataInputStream(socket.getInputStream());
         }
         if (iteration == RECEIVED.size()) {
-            RECEIVED.add(QuorumCase.parse(input.readUTF()));
+            try {
+                RECEIVED.add(QuorumCase.parse(input.readUTF()));
+            } catch (IOException e) {
+                // JMH skips the teardown, and would wait for the nodes' threads.
+                InProcessCluster.closeShared();
+                throw e;
+            }
         }
         return RECEIVED.get(iteration);
     }

@@ -26,7 +26,7 @@ class QuorumsCommandTest {
     void aForkMeasuresEveryWorkloadAndOverlappingQuorumsAreNeverStale(@TempDir Path directory)
             throws IOException {
         String options =
-                "--settings=3/1/3 --scenarios=slow-replica --runs=1 --seconds=0.05 --warmup=0 --clients=2";
+                "--settings=3/2/2 --scenarios=slow-replica --runs=1 --seconds=0.05 --warmup=0 --clients=2";
         String[] arguments =
                 Stream.concat(Stream.of(options.split(" ", -1)), Stream.of("--output=" + directory))
                         .toArray(String[]::new);
@@ -34,7 +34,7 @@ class QuorumsCommandTest {
         assertThat(command.run(arguments)).as(command::err).isZero();
 
         assertThat(command.out())
-                .contains("- version: ", "failed requests: 0", "| 3 | 1 | 3 | yes | 2, 0 | 0 of ");
+                .contains("- version: ", "failed requests: 0", "| 3 | 2 | 2 | yes | 1, 1 | 0 of ");
         assertThat(
                         QuorumResults.parse(Files.readAllLines(directory.resolve("quorums.csv")))
                                 .estimates())
