@@ -342,7 +342,7 @@ public record Scenario(
     static Scenario forTranscript(int nodes, RepairConfig repairConfig) {
         return new Scenario(
                 0,
-                ring(nodes, FIXED_PARTITIONS, null),
+                ring(nodes, Math.max(FIXED_PARTITIONS, Integer.highestOneBit(2 * nodes - 1)), null),
                 Collections.nCopies(nodes, 1),
                 keys(TRANSCRIPT_KEYS),
                 0,

@@ -1,5 +1,7 @@
 package coterie.simulator.cluster;
 
+import org.junit.jupiter.api.Tag;
+import java.util.stream.Stream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,9 +15,15 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.simulator.cluster.SteadyLoad.Request;
 import coterie.simulator.cluster.SteadyLoad.Sample;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -73,11 +81,11 @@ class RequestCostTest implements Interceptor {
         cluster.scheduler().time().advanceMillis(10_000);
     }
 
-    /** Returns a request for a new key, through the node at this place of its preference list. */
+    /** Returns a request for a new key, through the node at this place. Its primaries come first. */
     private Request prepare(SteadyLoad.Type type, Quorum.Kind kind, int place) {
         Key key = Key.of(SteadyLoad.BUCKET, ("k" + keyCount++).getBytes(UTF_8));
-        Request request =
-                new Request(type, kind, key, cluster.primaries(key, place + 1).get(place), 0);
+        NodeId through = Stream.concat(cluster.primaries(key, N).stream(), cluster.processes().stream().map(process -> process.node().self())).distinct().toList().get(place);
+Request request = new Request(type, kind, key, through, 0);
         load.prepare(request);
         cluster.scheduler().time().advanceMillis(SETTLE_MILLIS);
         return request;
@@ -105,7 +113,7 @@ class RequestCostTest implements Interceptor {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {3, 8})
+    @ValueSource(ints = {3, 8, 24})
     void noRequestCostsMoreThanItsProtocolNeeds(int nodes) {
         start(nodes);
         List<String> excesses = new ArrayList<>();
@@ -125,6 +133,51 @@ class RequestCostTest implements Interceptor {
             }
         }
         assertThat(excesses).isEmpty();
+    }
+
+    @Test
+@Tag("ci")
+void theManualHasTheMeasuredCosts() throws IOException {
+        List<SteadyLoad.Type> types =
+                List.of(
+                        SteadyLoad.Type.GET,
+                        SteadyLoad.Type.PUT,
+                        SteadyLoad.Type.INCREMENT,
+                        SteadyLoad.Type.OVERWRITE,
+                        SteadyLoad.Type.STRONG_GET,
+                        SteadyLoad.Type.STRONG_DELETE,
+                        SteadyLoad.Type.STRONG_PUT);
+        Map<SteadyLoad.Type, String> rows = new LinkedHashMap<>();
+        for (int nodes : List.of(3, 8, 24)) {
+            start(nodes);
+            types.forEach(type -> rows.merge(type, meanCost(type, nodes), String::concat));
+        }
+        Path page = Path.of("../docs/benchmarks.md");
+        assertThat(Files.readString(page))
+                .withFailMessage("%s lacks the rows %s", page, rows)
+                .containsSubsequence(rows.values());
+    }
+
+    /**
+     * Returns table cells: messages, their minimum and syncs, for one request through each node.
+     */
+    private String meanCost(SteadyLoad.Type type, int nodes) {
+        double messages = 0;
+        double minimum = 0;
+        double syncs = 0;
+        for (int place = 0; place < nodes; place++) {
+            Request request = prepare(type, type.kinds().getFirst(), place);
+            syncs += measure(List.of(request));
+            messages += calls.size() + replies;
+            calls.clear(); // The minimum has no probe.
+            minimum += 2 * neededCalls(request, place);
+        }
+        return String.format(
+                Locale.ROOT,
+                " %.1f (%.1f) | %.0f |",
+                messages / nodes,
+                minimum / nodes,
+                syncs / nodes);
     }
 
     /** How often all replicas must sync. A new strong key needs both phases of Paxos. */
