@@ -22,7 +22,8 @@ final class HelpText {
 
     private static final List<Group> GROUPS =
             List.of(
-                    new Group("Run nodes", "dev", "setup", "bootstrap", "serve", "config", "prepare"),
+                    new Group(
+                            "Run nodes", "dev", "setup", "bootstrap", "serve", "config", "prepare"),
                     new Group(
                             "Read and write data",
                             "get",

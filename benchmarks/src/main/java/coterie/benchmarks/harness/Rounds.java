@@ -87,8 +87,8 @@ public final class Rounds {
         } else if (kept > 0) {
             out.println(
                     format(
-                            "- rounds: %d kept, %d discarded because the host stole over %d%%",
-                            kept, repetitions, TOLERATED_PERCENT)
+                                    "- rounds: %d kept, %d discarded because the host stole over %d%%",
+                                    kept, repetitions, TOLERATED_PERCENT)
                             + " of the CPU time");
             notes.forEach(note -> out.println("- " + note));
         }

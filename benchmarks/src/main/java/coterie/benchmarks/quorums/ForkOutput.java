@@ -67,10 +67,7 @@ final class ForkOutput implements OutputFormat {
 
     @Override
     public void iterationResult(
-            BenchmarkParams benchmark,
-            IterationParams params,
-            int number,
-            IterationResult result) {
+            BenchmarkParams benchmark, IterationParams params, int number, IterationResult result) {
         results.accept(result);
     }
 

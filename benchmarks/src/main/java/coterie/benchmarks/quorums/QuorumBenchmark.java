@@ -32,8 +32,8 @@ import org.openjdk.jmh.infra.ThreadParams;
  * sockets, synced disks and strict quorums. Each JMH thread is a client.
  *
  * <p>Run from {@code benchmarks.jar}, each combination of parameters gets its own fork. A fork
- * needs most of a minute to warm up, so {@link QuorumsCommand} instead sends one fork a case
- * for each iteration.
+ * needs most of a minute to warm up, so {@link QuorumsCommand} instead sends one fork a case for
+ * each iteration.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.Throughput)

@@ -23,7 +23,12 @@ record QuorumRatios(QuorumSchedule schedule, List<List<QuorumRun>> visits) {
     void markdown(PrintWriter out) {
         out.printf("%n### Ratios of paired rounds%n%nParentheses hold the range of the rounds.%n");
         print("R", QuorumSetting::r, QuorumMetric.READS_PER_SECOND, QuorumMetric.READ_P50_MS, out);
-        print("W", QuorumSetting::w, QuorumMetric.WRITES_PER_SECOND, QuorumMetric.WRITE_P50_MS, out);
+        print(
+                "W",
+                QuorumSetting::w,
+                QuorumMetric.WRITES_PER_SECOND,
+                QuorumMetric.WRITE_P50_MS,
+                out);
     }
 
     private void print(

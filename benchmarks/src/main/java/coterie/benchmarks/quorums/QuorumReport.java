@@ -48,8 +48,7 @@ record QuorumReport(QuorumResults results) {
                                                 + (setting.n() - setting.w()));
         for (Scenario scenario : results.scenarios()) {
             guarantees.column(
-                    "Stale: " + scenario.label().replace('-', ' '),
-                    staleReadCells(scenario));
+                    "Stale: " + scenario.label().replace('-', ' '), staleReadCells(scenario));
         }
         guarantees.printMarkdown(results.settings(), out);
         for (Scenario scenario : results.scenarios()) {

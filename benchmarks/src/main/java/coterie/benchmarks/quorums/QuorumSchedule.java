@@ -38,7 +38,8 @@ record QuorumSchedule(
         addRounds(visits, scenario -> throughputCases(scenario, n), rounds, random);
         // At N = 3, three settings contribute latency samples to each R and W. At N = 5,
         // usually only one does, so it gets twice the rounds.
-        addRounds(visits, scenario -> pacedCases(scenario, n), n == 3 ? rounds : 2 * rounds, random);
+        addRounds(
+                visits, scenario -> pacedCases(scenario, n), n == 3 ? rounds : 2 * rounds, random);
         return visits;
     }
 

@@ -113,7 +113,11 @@ public final class QuorumsCommand extends BenchmarkCommand {
         try {
             return redraw == null ? measure() : redraw(redraw);
         } catch (IOException e) {
-            return fail((redraw == null ? "the benchmark failed: " : "cannot read or write the results: ") + e);
+            return fail(
+                    (redraw == null
+                                    ? "the benchmark failed: "
+                                    : "cannot read or write the results: ")
+                            + e);
         }
     }
 

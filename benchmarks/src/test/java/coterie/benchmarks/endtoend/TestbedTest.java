@@ -44,7 +44,7 @@ final class TestbedTest {
                             KeyDistribution.Name.uniform,
                             1,
                             new Rounds(Duration.ZERO),
-                new ProgressPrinter(new PrintWriter(new StringWriter())));
+                            new ProgressPrinter(new PrintWriter(new StringWriter())));
             SystemUnderTest servers =
                     new SystemUnderTest(
                             List.of(Endpoint.parse(cluster.url(0))),

@@ -54,7 +54,9 @@ class RoundsTest {
         return PairedRatio.describe(List.of(values), List.of(10, 100, 1000), Integer::doubleValue);
     }
 
-    /** Each attempt takes a second, of which the host and the compilers take the next percentage. */
+    /**
+     * Each attempt takes a second, of which the host and the compilers take the next percentage.
+     */
     private Rounds.Round<Integer> disturbedBy(Integer... percentages) {
         Iterator<Integer> remaining = List.of(percentages).iterator();
         return () -> {

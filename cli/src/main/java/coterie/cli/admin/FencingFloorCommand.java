@@ -1,12 +1,13 @@
 package coterie.cli.admin;
 
-import coterie.http.document.ClusterDocument.Member;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.output.StandardOutput;
+import coterie.http.document.ClusterDocument.Member;
+import coterie.http.edge.Json;
 import coterie.replication.strong.lock.FencingFloor;
 import java.time.Duration;
 import java.util.Map;
@@ -14,52 +15,67 @@ import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import coterie.http.edge.Json;
 
-@Command(name = "fencing-floor", description = {"Shows or raises the number that all new fencing tokens exceed.",
-"Raise it after an import or 'restore --whole-cluster', before locks are used."},
-footer = "coterie fencing-floor --raise", mixinStandardHelpOptions = true)
+@Command(
+        name = "fencing-floor",
+        description = {
+            "Shows or raises the number that all new fencing tokens exceed.",
+            "Raise it after an import or 'restore --whole-cluster', before locks are used."
+        },
+        footer = "coterie fencing-floor --raise",
+        mixinStandardHelpOptions = true)
 public final class FencingFloorCommand implements Subcommand {
 
-private static final String PATH = "/v1/cluster/fencing-floor";
-private static final Duration POLL_PAUSE = Duration.ofMillis(100);
-private static final int MAX_POLLS = 100;
+    private static final String PATH = "/v1/cluster/fencing-floor";
+    private static final Duration POLL_PAUSE = Duration.ofMillis(100);
+    private static final int MAX_POLLS = 100;
 
-@Mixin private final ClientOptions client = new ClientOptions();
+    @Mixin private final ClientOptions client = new ClientOptions();
 
-@Option(names = "--raise", description = "raise it above the tokens of earlier clusters, and wait until every member" + " has it; tokens then need 64 bits")
-private boolean raises;
+    @Option(
+            names = "--raise",
+            description =
+                    "raise it above the tokens of earlier clusters, and wait until every member"
+                            + " has it; tokens then need 64 bits")
+    private boolean raises;
 
-@Override
-public Integer call() throws InterruptedException {
-ApiClient api = client.client();
-MemberClients members = client.memberClients(api);
-long floor = floorAt(api);
-if (raises) {
-floor = FencingFloor.after(floor, System.currentTimeMillis());
-api.request("POST", PATH, Map.of(), Json.bytes(Map.of("floor", floor))).requireSuccess();
-for (Member member : api.status().members()) {
-awaitFloor(members, member, floor);
-}
-}
-try (StandardOutput console = new StandardOutput()) {
-console.line(Long.toString(floor));
-}
-return 0;
-}
+    @Override
+    public Integer call() throws InterruptedException {
+        ApiClient api = client.client();
+        MemberClients members = client.memberClients(api);
+        long floor = floorAt(api);
+        if (raises) {
+            floor = FencingFloor.after(floor, System.currentTimeMillis());
+            api.request("POST", PATH, Map.of(), Json.bytes(Map.of("floor", floor)))
+                    .requireSuccess();
+            for (Member member : api.status().members()) {
+                awaitFloor(members, member, floor);
+            }
+        }
+        try (StandardOutput console = new StandardOutput()) {
+            console.line(Long.toString(floor));
+        }
+        return 0;
+    }
 
-private static void awaitFloor(MemberClients members, Member member, long floor) throws InterruptedException {
-if (member.reachable()) {
-ApiClient node = members.connect(member.id(), Objects.requireNonNullElse(member.http(), ""));
-for (int poll = 0; poll < MAX_POLLS; poll++) {
-if (floorAt(node) >= floor) { return; }
-Thread.sleep(POLL_PAUSE);
-}
-}
-throw new ProblemException("partial: the floor is now %s, but %s has not confirmed it".formatted(floor, member.id()));
-}
+    private static void awaitFloor(MemberClients members, Member member, long floor)
+            throws InterruptedException {
+        if (member.reachable()) {
+            ApiClient node =
+                    members.connect(member.id(), Objects.requireNonNullElse(member.http(), ""));
+            for (int poll = 0; poll < MAX_POLLS; poll++) {
+                if (floorAt(node) >= floor) {
+                    return;
+                }
+                Thread.sleep(POLL_PAUSE);
+            }
+        }
+        throw new ProblemException(
+                "partial: the floor is now %s, but %s has not confirmed it"
+                        .formatted(floor, member.id()));
+    }
 
-private static long floorAt(ApiClient node) {
-return node.getJson(PATH).path("floor").asLong();
-}
+    private static long floorAt(ApiClient node) {
+        return node.getJson(PATH).path("floor").asLong();
+    }
 }

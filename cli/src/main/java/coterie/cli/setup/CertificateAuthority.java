@@ -73,7 +73,8 @@ final class CertificateAuthority {
         try {
             X509Certificate certificate = Pem.certificates(file).getFirst();
             var keys =
-                    (X509KeyManager) Pem.keyManagers(List.of(certificate), file).getKeyManagers()[0];
+                    (X509KeyManager)
+                            Pem.keyManagers(List.of(certificate), file).getKeyManagers()[0];
             String alias =
                     keys.chooseServerAlias(certificate.getPublicKey().getAlgorithm(), null, null);
             return new CertificateAuthority(

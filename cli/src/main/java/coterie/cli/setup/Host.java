@@ -42,7 +42,9 @@ record Host(NodeId id, String name, String zone) {
     static String parseName(String text) {
         String name = text.toLowerCase(Locale.ROOT).replaceFirst("^\\[(.*)]$", "$1");
         if (name.length() > MAX_NAME_LENGTH
-                || !(isAddress(name) ? isUnicast(name) : name.matches(LABEL + "(\\." + LABEL + ")*"))) {
+                || !(isAddress(name)
+                        ? isUnicast(name)
+                        : name.matches(LABEL + "(\\." + LABEL + ")*"))) {
             throw new InvalidSettingException(
                     "'" + text + "' is not the DNS name or IP address of one host, without a port");
         }

@@ -177,7 +177,9 @@ public final class SetupCommand implements Subcommand {
     }
 
     private int port(String option, int given, int inherited) {
-        require(given >= 1 && given <= MAX_PORT, option + " is " + given + ", not 1 to " + MAX_PORT);
+        require(
+                given >= 1 && given <= MAX_PORT,
+                option + " is " + given + ", not 1 to " + MAX_PORT);
         return applies(option) ? given : inherited;
     }
 

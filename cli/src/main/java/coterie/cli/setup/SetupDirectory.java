@@ -170,11 +170,11 @@ record SetupDirectory(Path root) {
                 hosts.stream().map(host -> "https://" + settings.http(host)).collect(joining(","));
         String directory = root.resolve(OPERATOR).toAbsolutePath().toString();
         return """
-                coterie_operator='%s'
-                export COTERIE_URL='%s'
-                export COTERIE_CA="$coterie_operator/%s"
-                export COTERIE_TOKEN="$(head -n 1 "$coterie_operator/%s")"
-                """
+        coterie_operator='%s'
+        export COTERIE_URL='%s'
+        export COTERIE_CA="$coterie_operator/%s"
+        export COTERIE_TOKEN="$(head -n 1 "$coterie_operator/%s")"
+        """
                 .formatted(directory.replace("'", "'\\''"), urls, CA, ROOT_TOKEN);
     }
 

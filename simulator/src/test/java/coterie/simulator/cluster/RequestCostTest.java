@@ -1,7 +1,5 @@
 package coterie.simulator.cluster;
 
-import org.junit.jupiter.api.Tag;
-import java.util.stream.Stream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,6 +23,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -81,11 +81,19 @@ class RequestCostTest implements Interceptor {
         cluster.scheduler().time().advanceMillis(10_000);
     }
 
-    /** Returns a request for a new key, through the node at this place. Its primaries come first. */
+    /**
+     * Returns a request for a new key, through the node at this place. Its primaries come first.
+     */
     private Request prepare(SteadyLoad.Type type, Quorum.Kind kind, int place) {
         Key key = Key.of(SteadyLoad.BUCKET, ("k" + keyCount++).getBytes(UTF_8));
-        NodeId through = Stream.concat(cluster.primaries(key, N).stream(), cluster.processes().stream().map(process -> process.node().self())).distinct().toList().get(place);
-Request request = new Request(type, kind, key, through, 0);
+        NodeId through =
+                Stream.concat(
+                                cluster.primaries(key, N).stream(),
+                                cluster.processes().stream().map(process -> process.node().self()))
+                        .distinct()
+                        .toList()
+                        .get(place);
+        Request request = new Request(type, kind, key, through, 0);
         load.prepare(request);
         cluster.scheduler().time().advanceMillis(SETTLE_MILLIS);
         return request;
@@ -136,8 +144,8 @@ Request request = new Request(type, kind, key, through, 0);
     }
 
     @Test
-@Tag("ci")
-void theManualHasTheMeasuredCosts() throws IOException {
+    @Tag("ci")
+    void theManualHasTheMeasuredCosts() throws IOException {
         List<SteadyLoad.Type> types =
                 List.of(
                         SteadyLoad.Type.GET,

@@ -120,9 +120,7 @@ class DisasterDrillTest {
         String recover =
                 onMachine(
                         EAST,
-                        documented(
-                                        "failures.md",
-                                        "recover --data DIR --with n2.agreement --with …")
+                        documented("failures.md", "recover --data DIR --with n2.agreement --with …")
                                 .replace("…", "n3.agreement"));
         CliResult plan = CliResult.run(recover.split(" ", -1));
         assertThat(plan.out() + plan.err()).contains("--confirm " + clusterId);
