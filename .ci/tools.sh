@@ -68,6 +68,15 @@ if ! command -v weed >/dev/null || ! command -v actionlint >/dev/null; then
     micromamba create -q -y -p "$conda_forge" -c conda-forge seaweedfs actionlint
     PATH=$PATH:$conda_forge/bin
 fi
+# Only this part of the long tier needs these, and Kubernetes is large.
+if [[ ${1:-} == deployment ]]; then
+    command -v lintian >/dev/null || install lintian
+    if ! command -v kube-apiserver >/dev/null; then
+        kubernetes=$(mktemp -d -p "$work")/env
+        micromamba create -q -y -p "$kubernetes" -c conda-forge kubernetes-server kubernetes-client etcd
+        PATH=$kubernetes/bin:$PATH
+    fi
+fi
 # If Debian has no such package, the launcher says how to install a JDK.
 ./coterie --java-home >/dev/null 2>&1 || install openjdk-25-jdk-headless || true
 jdk=$(./coterie --java-home)

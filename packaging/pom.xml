@@ -25,6 +25,12 @@
             <groupId>io.coterie</groupId>
             <artifactId>coterie-cli</artifactId>
         </dependency>
+        <dependency>
+            <groupId>io.coterie</groupId>
+            <artifactId>coterie-ring</artifactId>
+            <type>test-jar</type>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
 
     <build>
@@ -106,6 +112,25 @@
                 </executions>
             </plugin>
             <plugin>
+                <groupId>org.codehaus.mojo</groupId>
+                <artifactId>exec-maven-plugin</artifactId>
+                <version>3.6.4</version>
+                <executions>
+                    <execution>
+                        <!-- Debian requires a changelog with maximum compression. -->
+                        <phase>prepare-package</phase>
+                        <goals>
+                            <goal>exec</goal>
+                        </goals>
+                        <configuration>
+                            <executable>gzip</executable>
+                            <commandlineArgs>-9nc ../CHANGELOG.md</commandlineArgs>
+                            <outputFile>${project.build.directory}/changelog.gz</outputFile>
+                        </configuration>
+                    </execution>
+                </executions>
+            </plugin>
+            <plugin>
                 <groupId>org.vafer</groupId>
                 <artifactId>jdeb</artifactId>
                 <version>1.15</version>
@@ -152,6 +177,14 @@
                                 </data>
                                 <data>
                                     <src>${project.basedir}/debian/copyright</src>
+                                    <type>file</type>
+                                    <mapper>
+                                        <type>perm</type>
+                                        <prefix>/usr/share/doc/coterie</prefix>
+                                    </mapper>
+                                </data>
+                                <data>
+                                    <src>${project.build.directory}/changelog.gz</src>
                                     <type>file</type>
                                     <mapper>
                                         <type>perm</type>

@@ -29,9 +29,11 @@ jobs:
           - fuzzing
           - soak
           - processes
+          - end-to-end
           - tools
           - load
           - upgrades
+          - deployment
     uses: ./.github/workflows/ci.yml
     with:
       # Each run has a million seeds of its own, and keeps them when it is repeated.

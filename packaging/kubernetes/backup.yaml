@@ -1,4 +1,5 @@
 # See docs/installing.md. This manifest needs the Secret "coterie-backup", with COTERIE_TOKEN and the AWS_ variables.
+# For TLS, uncomment the lines that are marked tls.
 apiVersion: batch/v1
 kind: CronJob
 metadata: {name: coterie-backup}
@@ -33,7 +34,10 @@ spec:
                 - --keep-last=7
                 - --allow-missing
                 - --work=/var/lib/coterie
-                - --url=http://coterie:8101
+                #tls - --url=https://coterie:8101
+                #tls - --ca=/run/tls/ca.crt
+              env:
+                - {name: COTERIE_URL, value: "http://coterie:8101"}
               envFrom:
                 - secretRef: {name: coterie-backup}
               resources:
@@ -46,7 +50,9 @@ spec:
               volumeMounts:
                 - {name: work, mountPath: /var/lib/coterie}
                 - {name: tmp, mountPath: /tmp}
+                #tls - {name: tls, mountPath: /run/tls}
           volumes:
+            #tls - {name: tls, secret: {secretName: coterie-tls, items: [{key: ca.crt, path: ca.crt}]}}
             - {name: tmp, emptyDir: {}}
             - name: work
               ephemeral:

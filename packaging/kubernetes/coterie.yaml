@@ -1,4 +1,13 @@
 # See docs/installing.md. This manifest needs the Secret "coterie", with secret, root-token and dynamodb-key.
+# For TLS, uncomment the lines that are marked tls.
+
+# Pods of 0.5.0 and earlier leave the ring if they can read that the count was lowered. This revokes their permission,
+# so it must precede the StatefulSet.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: coterie}
+rules: []
+---
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: coterie}
@@ -7,6 +16,7 @@ data:
   founding: "false"
   coterie.yaml: |
     secret-file: /run/coterie/secret
+    #tls tls: {cert: /run/tls/tls.crt, key: /run/tls/tls.key, ca: /run/tls/ca.crt}
     # Fixed when a volume is first used. The default follows the host's cores, not the pod's CPU request.
     storage:
       shards: 2
@@ -47,23 +57,11 @@ apiVersion: v1
 kind: ServiceAccount
 metadata: {name: coterie}
 ---
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata: {name: coterie}
-rules:
-  - {apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [coterie], verbs: [get]}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata: {name: coterie}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: coterie}
-subjects:
-  - {kind: ServiceAccount, name: coterie}
----
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: coterie}
 spec:
+  # Scale here, because `kubectl apply` undoes `kubectl scale`. Deleting this line would stop all pods but one.
   replicas: 3
   serviceName: coterie-peers
   # Parallel, so that no pod's start waits for another. A RollingUpdate would then delete a healthy pod
@@ -79,12 +77,12 @@ spec:
       labels: {app: coterie}
     spec:
       serviceAccountName: coterie
+      automountServiceAccountToken: false
       # The Services' variables would look like settings.
       enableServiceLinks: false
       # As process 1, a node would lose a SIGTERM that arrives before the JVM has installed its handler.
       shareProcessNamespace: true
-      # Time for a leaving node to transfer its data; an ordinary stop takes seconds.
-      terminationGracePeriodSeconds: 21600
+      terminationGracePeriodSeconds: 90
       securityContext:
         runAsNonRoot: true
         runAsUser: 8101
@@ -96,13 +94,17 @@ spec:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: {app: coterie}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          # DoNotSchedule would strand a pod whose volume is in a crowded zone, or whose machines have no zone.
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: coterie}
       containers:
         - name: coterie
           image: coterie
           command: [/opt/coterie/kubernetes/start.sh]
-          lifecycle:
-            preStop:
-              exec: {command: [/opt/coterie/kubernetes/stop.sh]}
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
@@ -113,6 +115,8 @@ spec:
             - {name: COTERIE_ROOT_TOKEN_FILE, value: /run/coterie/root-token}
             # The setting dynamodb.key-file. It is here so that start.sh can drop it if the Secret lacks the key.
             - {name: COTERIE_DYNAMODB_KEY_FILE, value: /run/coterie/dynamodb-key}
+            #tls - {name: COTERIE_URL, value: "https://$(POD_NAME).$(PEER_DOMAIN):8101"}
+            #tls - {name: COTERIE_CA, value: /run/tls/ca.crt}
           ports:
             - {name: http, containerPort: 8101}
             - {name: peer, containerPort: 9101}
@@ -122,12 +126,10 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 120
-            terminationGracePeriodSeconds: 90
           livenessProbe:
             exec: {command: [/opt/coterie/kubernetes/probe.sh, live]}
             timeoutSeconds: 5
             failureThreshold: 6
-            terminationGracePeriodSeconds: 90
           readinessProbe:
             exec: {command: [/opt/coterie/kubernetes/probe.sh, ready]}
             periodSeconds: 3
@@ -144,7 +146,9 @@ spec:
             - {name: config, mountPath: /etc/coterie}
             - {name: secrets, mountPath: /run/coterie}
             - {name: tmp, mountPath: /tmp}
+            #tls - {name: tls, mountPath: /run/tls}
       volumes:
+        #tls - {name: tls, secret: {secretName: coterie-tls}}
         - {name: config, configMap: {name: coterie}}
         - {name: secrets, secret: {secretName: coterie}}
         - {name: tmp, emptyDir: {}}

@@ -8,7 +8,8 @@ set_fields='{.metadata.generation}:{.status.observedGeneration}:{.status.updateR
 # Runs in a pod, whose image may be too old to have pod.sh, or --wait-safe: that is a usage error, with status 2.
 await_safe='ca=$(cat "${TMPDIR:-/tmp}/coterie-ca" 2>/dev/null)
 url=http${ca:+s}://$POD_NAME.$PEER_DOMAIN:${COTERIE_HTTP##*:}
-output=$(coterie status --wait-safe 30s --json --token-file "$COTERIE_ROOT_TOKEN_FILE" --url "$url" ${ca:+--ca "$ca"} 2>&1)
+output=$(coterie status --wait-safe 30s --json --token-file "$COTERIE_ROOT_TOKEN_FILE" \
+    --url "$url" ${ca:+--ca "$ca"} 2>&1)
 [ $? != 2 ] || output=$(sed -n "1s/^/Authorization: Bearer /p" "$COTERIE_ROOT_TOKEN_FILE" |
     curl -fsS --noproxy "*" --max-time 30 ${ca:+--cacert "$ca"} -H @- "$url/v1/cluster/safety")
 printf "%s\n" "$output" | grep -o "\"verdict\":.*" || printf "%s\n" "$output" >&2'

@@ -43,8 +43,7 @@ class KubernetesTest {
                         .with("POD_NAMESPACE", "ns")
                         .with("POD_UID", "aa-1")
                         .with("FOUNDING", true)
-                        .with("TMPDIR", directory)
-                        .with("SERVICE_ACCOUNT", directory);
+                        .with("TMPDIR", directory);
         for (MatchResult variable :
                 Pattern.compile("(COTERIE_\\w+)=(\\S+)")
                         .matcher(Files.readString(Shell.ROOT.resolve("Dockerfile")))
@@ -82,7 +81,6 @@ class KubernetesTest {
                 case $* in
                     *"//$DOWN."*) exit 7 ;;
                     */safety) grep -qx "Authorization: Bearer $(cat root-token)" && cat "$VERDICT.json" ;;
-                    */scale) echo "$SCALE" ;;
                     */v1/cluster) grep -qx "Authorization: Bearer $(cat root-token)" && echo "$MEMBERS" ;;
                 esac
                 END
@@ -106,7 +104,7 @@ class KubernetesTest {
         var command = Main.commands().parseArgs(arguments).subcommand();
 
         JsonNode service = manifest("Service");
-        assertThat(command.matchedOptionValue("--url", ""))
+        assertThat(job.findValue("env").findValue("value").asText())
                 .isEqualTo(
                         "http://%s:%s",
                         service.at("/metadata/name").asText(), service.findValue("port"));
@@ -253,15 +251,12 @@ class KubernetesTest {
     })
     void theProbesAndScriptsUseTlsIfTheNodeDoes(String configOutput, String scheme, String ca)
             throws Exception {
-        Shell pod = fakePod("coterie-3").with("SCALE", "{\"spec\": {\"replicas\": 3}}");
+        Shell pod = fakePod("coterie-3");
         Files.writeString(directory.resolve("printed"), configOutput + "\n");
         storeNodeId(startPod(pod).id().value());
         assertThat(directory.resolve("requests"))
                 .content()
                 .contains(ca + " -H @- " + scheme + "://coterie-0.");
-        assertThat(pod.run(commandAt("/lifecycle/preStop/exec")).strip())
-                .contains("--url " + scheme + "://coterie-3.coterie-peers.ns.svc:8101")
-                .endsWith(ca);
 
         pod.run("rm requests");
         for (String probe : List.of("startup", "liveness", "readiness")) {
@@ -275,10 +270,8 @@ class KubernetesTest {
 
     @Test
     void aFailedProbeRestartsTheNodeSoonAndShardsMatchTheCpuRequest() throws Exception {
-        for (String probe : List.of("/startupProbe", "/livenessProbe")) {
-            assertThat(containerSpecAt(probe + "/terminationGracePeriodSeconds").asInt())
-                    .isBetween(60, 120);
-        }
+        assertThat(manifest("StatefulSet").findValue("terminationGracePeriodSeconds").asInt())
+                .isBetween(60, 120);
         fakePod("coterie-0");
         assertThat(
                         Settings.from(new SettingSources().file(directory.resolve("coterie.yaml")))
@@ -433,25 +426,11 @@ class KubernetesTest {
                 .containsPattern("@sha256:\\p{XDigit}{64}$");
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "'\"replicas\": 3', true",
-        "'\"replicas\": 4', false",
-        "'\"replicas\": 1', false",
-        "'', false"
-    })
-    void aPodLeavesTheRingOnlyWhenAScaleDownRemovesIt(String spec, boolean leaves)
-            throws Exception {
-        Shell pod =
-                fakePod("coterie-3")
-                        .with(
-                                "SCALE",
-                                "{\"spec\": {\n" + spec + "},\n\"status\": {\"replicas\": 3}}");
-        storeNodeId(startPod(pod).id().value());
-        String command = pod.run(commandAt("/lifecycle/preStop/exec")).strip();
-        assertThat(command.startsWith("leave coterie-3-aa --wait")).isEqualTo(leaves);
-        if (leaves) {
-            assertThat(Main.commands().parseArgs(command.split(" ", -1)).errors()).isEmpty();
-        }
+    @Test
+    void aPodThatStopsRemainsAMember() throws Exception {
+        assertThat(containerSpecAt("").has("lifecycle")).isFalse();
+        assertThat(manifest("Role").required("rules")).isEmpty();
+        storeNodeId("coterie-3-aa");
+        assertThat(fakePod("coterie-3").run("\"$SOURCES/kubernetes/stop.sh\"")).isEmpty();
     }
 }

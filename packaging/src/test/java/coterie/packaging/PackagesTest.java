@@ -234,6 +234,15 @@ class PackagesTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("deployment")
+    void lintianFindsNoErrorInTheDebianPackage() throws Exception {
+        Shell shell = new Shell(directory);
+        shell.assumeInstalled("lintian");
+        shell.run("lintian --fail-on error \"$SOURCES/target/coterie_${VERSION}_all.deb\"");
+    }
+
+    @Test
     void systemdAcceptsTheUnitAndRatesItHardened() throws Exception {
         Shell shell = new Shell(directory);
         shell.assumeInstalled("systemd-analyze");
