@@ -88,7 +88,8 @@ class ClientScenariosTest {
         assumeTrue(
                 System.getenv("CI") != null
                         || shell(
-                                                "command -v npm; \"$PYTHON\" -c 'import build, httpx, pip, pytest, wheel'")
+                                                "command -v npm; \"$PYTHON\" -c 'import build,"
+                                                        + " httpx, pip, pytest, wheel'")
                                         .start()
                                         .waitFor()
                                 == 0,
