@@ -26,6 +26,7 @@ record JsonDecoder<T>(ObjectMapper mapper, JavaType type, boolean isForUpdate)
         implements Codec.Conversion<byte[], T> {
 
     /** Reads untyped decimals as BigDecimals. Returns null if a number still does not fit. */
+    @SuppressWarnings("TypeParameterUnusedInFormals") // the reader has the type
     static <V> @Nullable V readExactly(ObjectReader reader, byte[] bytes) {
         try (RoundingDetector parser = new RoundingDetector(reader.createParser(bytes))) {
             V value =

@@ -94,6 +94,13 @@ class QuorumResultsTest {
     }
 
     @Test
+    void theManualShowsTheSimulatorsRequestCosts() throws IOException {
+        Path rows = Path.of("../simulator/src/test/resources/request-costs.txt");
+        assertThat(Files.readString(Path.of("../docs/benchmarks.md")))
+                .containsSubsequence(Files.readAllLines(rows));
+    }
+
+    @Test
     void theManualsChartsShowItsSavedResults() throws IOException {
         Path diagrams = Path.of(System.getProperty("coterie.root"), "docs/diagrams");
         QuorumReport report =

@@ -64,7 +64,7 @@ final class CertificateAuthority {
         return new CertificateAuthority(
                 generate(
                         null,
-                        "-dname CN=coterie-%s -validity %d".formatted(UUID.randomUUID(), CA_DAYS)
+                        "-dname CN=coterie-%s -validity %s".formatted(UUID.randomUUID(), CA_DAYS)
                                 + " -ext bc:c=ca:true,pathlen:0 -ext ku:c=keyCertSign,cRLSign"));
     }
 
@@ -101,7 +101,7 @@ final class CertificateAuthority {
             throw new IOException("the CA is valid only until " + end);
         }
         String options =
-                "-signer ca -dname CN=%s -validity %d -ext san=%s"
+                "-signer ca -dname CN=%s -validity %s -ext san=%s"
                                 .formatted(host.id(), days, host.subjectAlternativeName())
                         + " -ext bc:c=ca:false -ext ku:c=digitalSignature"
                         + " -ext eku=serverAuth,clientAuth";

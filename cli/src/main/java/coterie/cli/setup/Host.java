@@ -28,7 +28,7 @@ record Host(NodeId id, String name, String zone) {
         String zone = parts.group(3) == null ? "default" : parts.group(3).strip();
         if (!zone.matches("\\P{C}+") || zone.length() > Member.MAX_ZONE_LENGTH) {
             throw new InvalidSettingException(
-                    "the zone in '%s' does not have 1 to %d printable characters"
+                    "the zone in '%s' does not have 1 to %s printable characters"
                             .formatted(argument, Member.MAX_ZONE_LENGTH));
         }
         try {

@@ -11,11 +11,10 @@ import coterie.replication.transport.message.RegisterReply;
 import coterie.replication.transport.message.RegisterRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.ring.golden.Golden;
 import coterie.simulator.cluster.SteadyLoad.Request;
 import coterie.simulator.cluster.SteadyLoad.Sample;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -145,7 +144,7 @@ class RequestCostTest implements Interceptor {
 
     @Test
     @Tag("ci")
-    void theManualHasTheMeasuredCosts() throws IOException {
+    void theCostsAreThoseThatTheManualPublishes() throws IOException {
         List<SteadyLoad.Type> types =
                 List.of(
                         SteadyLoad.Type.GET,
@@ -160,10 +159,7 @@ class RequestCostTest implements Interceptor {
             start(nodes);
             types.forEach(type -> rows.merge(type, meanCost(type, nodes), String::concat));
         }
-        Path page = Path.of("../docs/benchmarks.md");
-        assertThat(Files.readString(page))
-                .withFailMessage("%s lacks the rows %s", page, rows)
-                .containsSubsequence(rows.values());
+        Golden.check(getClass(), "request-costs.txt", String.join("\n", rows.values()) + "\n");
     }
 
     /**
