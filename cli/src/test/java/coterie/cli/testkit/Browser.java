@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
+import org.openqa.selenium.NoAlertPresentException;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.StaleElementReferenceException;
 import org.openqa.selenium.WebElement;
@@ -139,13 +140,28 @@ public final class Browser implements AutoCloseable {
                 () -> {
                     WebElement control = awaitControl(name);
                     if (inputDevice == InputDevice.MOUSE) {
-                        control.click();
-                    } else {
-                        tabTo(control);
-                        sendKeys(control.getTagName().equals("input") ? Keys.SPACE : Keys.ENTER);
+                        return click(control);
                     }
+                    tabTo(control);
+                    sendKeys(control.getTagName().equals("input") ? Keys.SPACE : Keys.ENTER);
                     return true;
                 });
+    }
+
+    /** Returns false if an update of the page moved the control away from under the pointer. */
+    private boolean click(WebElement control) {
+        runScript(
+                "window.missed = true;"
+                        + " arguments[0].addEventListener('click', () => { window.missed = false; })",
+                control);
+        control.click();
+        try {
+            // A script would dismiss a dialog that the click has opened.
+            var _ = driver.switchTo().alert();
+            return true;
+        } catch (NoAlertPresentException _) {
+            return !Objects.equals(runScript("return window.missed"), true);
+        }
     }
 
     public void type(String name, String text) {
