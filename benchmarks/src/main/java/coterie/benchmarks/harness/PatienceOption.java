@@ -4,12 +4,12 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The {@code --patience} option of the benchmarks that use {@link Rounds}. */
+/** The {@code --max-wait} option of the benchmarks that use {@link Rounds}. */
 public final class PatienceOption {
     private static final int MAX_SECONDS = 3_600;
 
     @Option(
-            names = "--patience",
+            names = "--max-wait",
             paramLabel = "SECONDS",
             description =
                     "Limits each wait for JIT compilation to settle, and the total time for"
@@ -20,7 +20,7 @@ public final class PatienceOption {
     public Rounds createRounds(Duration warmUp) {
         if (seconds != null && (seconds < 0 || seconds > MAX_SECONDS)) {
             throw new IllegalArgumentException(
-                    "--patience must be from 0 to " + MAX_SECONDS + ", not " + seconds);
+                    "--max-wait must be from 0 to " + MAX_SECONDS + ", not " + seconds);
         }
         return new Rounds(seconds == null ? warmUp : Duration.ofSeconds(seconds));
     }

@@ -97,7 +97,7 @@ class QuorumsCommandTest {
         "--settings=3/4/1, is not N/R/W",
         "--scenarios=wan, is not one of",
         "--seconds=NaN, --seconds must be from 0.01 to 300",
-        "--patience=-1, --patience must be from 0 to 3600",
+        "--max-wait=-1, --max-wait must be from 0 to 3600",
         "--clients=5000, --clients must be from 1 to 1000"
     })
     void invalidOptionsAreRejected(String option, String message) {
