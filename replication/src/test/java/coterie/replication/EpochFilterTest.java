@@ -7,6 +7,7 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.testkit.TestMetadata;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.Reason;
 import coterie.replication.transport.message.PeerRequest;
@@ -45,7 +46,7 @@ class EpochFilterTest {
                         null,
                         new TreeSet<>(),
                         new TreeMap<>());
-        return new ClusterMetadata(membership, current.addresses(), current.buckets());
+        return TestMetadata.of(membership);
     }
 
     private void receiveWrite(long id, long epoch) {

@@ -1,6 +1,5 @@
 package coterie.replication;
 
-import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.quorum.replica.LostWritesTracker;
 import coterie.replication.repair.CommonRecords;
 import coterie.replication.repair.RepairContext;
@@ -16,6 +15,7 @@ import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.ShardDependencies;
 import coterie.replication.testkit.FakeEnvironment;
 import coterie.replication.testkit.SentMessages;
+import coterie.replication.testkit.TestMetadata;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
@@ -157,7 +157,7 @@ public final class ShardFixture {
                         environment,
                         index == 0 ? withCallFilter(engine) : engine,
                         events::add);
-        Node node = new Node(self, ClusterMetadata.initial(ring), settings, List.of(dependencies));
+        Node node = new Node(self, TestMetadata.of(ring), settings, List.of(dependencies));
         ShardContext context =
                 new ShardContext(
                         node,

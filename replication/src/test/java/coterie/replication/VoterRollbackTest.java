@@ -13,6 +13,7 @@ import coterie.replication.shard.ShardDependencies;
 import coterie.replication.strong.rollback.RollbackInputs;
 import coterie.replication.strong.rollback.RunHistory;
 import coterie.replication.testkit.FakeEnvironment;
+import coterie.replication.testkit.TestMetadata;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
 import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
@@ -71,7 +72,7 @@ class VoterRollbackTest {
                 new MetadataLog(
                         SELF,
                         DurableState.fresh(
-                                BootstrapSnapshot.snapshot(ClusterMetadata.initial(ring), 3),
+                                BootstrapSnapshot.snapshot(TestMetadata.of(ring), 3),
                                 OLD_INCARNATION),
                         (state, onDurable) ->
                                 pendingSaves.add(() -> {
@@ -91,7 +92,7 @@ class VoterRollbackTest {
                         .engine();
         return new Node(
                 SELF,
-                ClusterMetadata.initial(ring),
+                TestMetadata.of(ring),
                 NodeSettings.DEFAULT,
                 List.of(new ShardDependencies(environment, environment, engine, _ -> {})),
                 log,

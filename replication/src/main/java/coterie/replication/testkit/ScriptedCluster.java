@@ -1,7 +1,9 @@
 package coterie.replication.testkit;
 
 import coterie.replication.Node;
+import coterie.replication.api.Health;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.CommandResult;
 import coterie.replication.shard.Event;
@@ -79,9 +81,14 @@ public final class ScriptedCluster {
 
     /** Creates and starts the nodes, which are named n1, n2 and so on. */
     public ScriptedCluster(int nodes, int partitions) {
+        this(nodes, partitions, ClusterVersion.LATEST);
+    }
+
+    /** Creates a cluster that stays at this version until it is {@linkplain #upgrade upgraded}. */
+    public ScriptedCluster(int nodes, int partitions, ClusterVersion version) {
         List<Member> members =
                 IntStream.rangeClosed(1, nodes).mapToObj(i -> Member.of(id("n" + i))).toList();
-        metadata = ClusterMetadata.initial(Ring.initial(members, partitions));
+        metadata = ClusterMetadata.initial(Ring.initial(members, partitions)).upgradedTo(version);
         members.forEach(member -> start(member.id().value()));
     }
 
@@ -301,6 +308,19 @@ public final class ScriptedCluster {
         time.advanceMillis(millis);
     }
 
+    /** Advances time until no node is starting, because requests avoid such a node. */
+    public void awaitStart() {
+        do {
+            advanceMillis(10);
+        } while (runningNodes.values().stream().anyMatch(this::knowsStartingNode));
+    }
+
+    private boolean knowsStartingNode(RunningNode running) {
+        return runningNodes.keySet().stream()
+                .map(running.node::healthOf)
+                .anyMatch(Health.STARTING::equals);
+    }
+
     /** Sets all wall clocks ahead at once, as a faulty time server does. */
     public void jumpWallClocks(long millis) {
         time.jumpWallClock(millis);
@@ -314,6 +334,10 @@ public final class ScriptedCluster {
         }
         metadata = applied.state();
         runningNodes.values().forEach(running -> running.node.adopt(metadata));
+    }
+
+    public void upgrade(ClusterVersion version) {
+        applyMetadata(new Command.Upgrade(version, membership().epoch()));
     }
 
     public void beginRingChange(RingChange change) {

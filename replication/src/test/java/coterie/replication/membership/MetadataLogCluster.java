@@ -8,6 +8,7 @@ import coterie.replication.membership.paxos.PaxosLog;
 import coterie.replication.testkit.FakeEnvironment;
 import coterie.replication.testkit.Frames;
 import coterie.replication.testkit.Network;
+import coterie.replication.testkit.TestMetadata;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Message;
 import coterie.ring.Member;
@@ -63,8 +64,7 @@ final class MetadataLogCluster {
         for (int i = 1; i <= size; i++) {
             nodes.add(new NodeId("n" + i));
         }
-        this.initial =
-                ClusterMetadata.initial(Ring.initial(nodes.stream().map(Member::of).toList(), 8));
+        this.initial = TestMetadata.of(Ring.initial(nodes.stream().map(Member::of).toList(), 8));
         nodes.forEach(this::start);
     }
 

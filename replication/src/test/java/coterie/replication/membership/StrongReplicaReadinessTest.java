@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.testkit.TestMetadata;
 import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
@@ -27,7 +28,7 @@ class StrongReplicaReadinessTest {
     private static ClusterMetadata metadataDuringJoin(int registeredCount) {
         List<Member> members =
                 IntStream.rangeClosed(1, 4).mapToObj(i -> Member.of(new NodeId("n" + i))).toList();
-        ClusterMetadata initial = ClusterMetadata.initial(Ring.initial(members, 16));
+        ClusterMetadata initial = TestMetadata.of(Ring.initial(members, 16));
         ClusterMetadata withDisks = initial;
         for (Member member : members.subList(0, registeredCount)) {
             withDisks = withDisks.apply(new Command.SetDisk(member.id(), 1)).state();

@@ -10,6 +10,7 @@ import coterie.replication.membership.paxos.PaxosLog;
 import coterie.replication.testkit.FakeEnvironment;
 import coterie.replication.testkit.Frames;
 import coterie.replication.testkit.Network;
+import coterie.replication.testkit.TestMetadata;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Message;
 import coterie.ring.Epoch;
@@ -134,7 +135,7 @@ class ThousandMembersTest {
     @Tag("long")
     @Tag("consensus")
     void ringChangeReachesAllMembersWithFewMessagesEach(TestReporter reporter) {
-        ClusterMetadata initial = ClusterMetadata.initial(ring());
+        ClusterMetadata initial = TestMetadata.of(ring());
         for (Member member : initial.membership().ring().members()) {
             nodes.put(member.id(), new LogOnlyNode(member.id(), initial));
         }

@@ -13,7 +13,6 @@ import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.ReplicaCount.Symbolic;
 import coterie.replication.membership.metadata.Command;
-import coterie.replication.membership.metadata.LeaseMetadata;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Key;
@@ -57,11 +56,7 @@ class ListingCoverageTest {
                     .updatePendingRepairs(
                             new PendingRepairChange.AcknowledgeLostWrites(List.of()), () -> {});
         }
-        // Range reads need cluster version 0.3, which these commands reach.
         cluster.applyMetadata(new Command.SetStrongCopies(3));
-        cluster.applyMetadata(
-                new Command.SetLease(
-                        LeaseMetadata.DEFAULT.durationNanos(), cluster.membership().epoch()));
         cluster.advanceMillis(20);
         return cluster;
     }

@@ -10,6 +10,7 @@ import coterie.replication.api.ListRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Key;
@@ -175,9 +176,10 @@ class ListingTest {
                         BucketProperties.Conflict.SIBLINGS);
         ClusterMetadata metadata =
                 new ClusterMetadata(
-                        cluster.membership(),
-                        new TreeMap<>(),
-                        new TreeMap<>(Map.of("b", properties)));
+                                cluster.membership(),
+                                new TreeMap<>(),
+                                new TreeMap<>(Map.of("b", properties)))
+                        .upgradedTo(ClusterVersion.LATEST);
         NODES.forEach(node -> cluster.node(node).adopt(metadata));
         cluster.advanceMillis(20);
     }

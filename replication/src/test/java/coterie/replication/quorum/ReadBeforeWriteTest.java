@@ -35,7 +35,7 @@ class ReadBeforeWriteTest {
     private static final Content OLD = new Content("a/b", new byte[] {1});
     private static final Content NEW = new Content("a/b", new byte[] {2});
 
-    private final ScriptedCluster cluster = new ScriptedCluster(3, 4);
+    private ScriptedCluster cluster = new ScriptedCluster(3, 4);
 
     @BeforeEach
     void storeOldValue() {
@@ -122,7 +122,8 @@ class ReadBeforeWriteTest {
     @ParameterizedTest
     @EnumSource(names = {"V0_4", "V0_5"})
     void touchKeepsTheDotOnceTheUpgradeIsFinal(ClusterVersion version) {
-        cluster.applyMetadata(new Command.Upgrade(version, cluster.membership().epoch()));
+        cluster = new ScriptedCluster(3, 4, version);
+        storeOldValue();
 
         write(put(OLD).withAction(new KeyWrite.Touch(Value.MAX_EXPIRY_MILLIS)));
 

@@ -10,7 +10,7 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.testkit.TestMetadata;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.Reason;
 import coterie.replication.transport.message.PeerRequest;
@@ -32,7 +32,6 @@ import coterie.storage.version.Siblings;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -90,7 +89,7 @@ class RequestsAcrossEpochsTest {
     }
 
     private void adopt(Membership membership) {
-        shard.adopt(new ClusterMetadata(membership, new TreeMap<>(), new TreeMap<>()));
+        shard.adopt(TestMetadata.of(membership));
         fixture.advanceMillis(20);
     }
 

@@ -15,6 +15,7 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.ReplicationFactors;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.replication.testkit.ScriptedCluster;
@@ -211,7 +212,7 @@ class SessionTest {
 
     @Test
     void sessionWriteWaitsUntilTheClusterSupportsSessions() {
-        ScriptedCluster beforeUpgrade = new ScriptedCluster(3, 4);
+        ScriptedCluster beforeUpgrade = new ScriptedCluster(3, 4, ClusterVersion.V0_1);
         List<WriteOutcome> outcomes = new ArrayList<>();
         beforeUpgrade.advanceMillis(2_000);
         beforeUpgrade

@@ -11,9 +11,9 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.repair.hint.HintDelivery;
 import coterie.replication.shard.PeerMonitor;
+import coterie.replication.testkit.TestMetadata;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.Reason;
 import coterie.replication.transport.message.PeerRequest;
@@ -37,7 +37,6 @@ import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
@@ -138,7 +137,7 @@ class SloppyRequestTest {
                 List.of(
                         membershipAfterLeaveBegins(leavingPrimary),
                         membershipAfterReadsSwitch(leavingPrimary))) {
-            shard.adopt(new ClusterMetadata(membership, new TreeMap<>(), new TreeMap<>()));
+            shard.adopt(TestMetadata.of(membership));
             fixture.advanceMillis(20);
         }
     }
@@ -368,11 +367,7 @@ class SloppyRequestTest {
                                 Quorum.Kind.SLOPPY,
                                 TIMEOUT_NANOS),
                         writeOutcomes::add);
-        shard.adopt(
-                new ClusterMetadata(
-                        membershipAfterLeaveBegins(leavingPrimary),
-                        new TreeMap<>(),
-                        new TreeMap<>()));
+        shard.adopt(TestMetadata.of(membershipAfterLeaveBegins(leavingPrimary)));
         fixture.advanceMillis(20);
 
         assertThat(fixture.sentTo(fallback, WriteRequest.Replicate.class))

@@ -3,10 +3,10 @@ package coterie.replication.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ShardFixture;
-import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.repair.RepairSession.Outcome;
 import coterie.replication.shard.DeliveryOperation;
 import coterie.replication.shard.Event;
+import coterie.replication.testkit.TestMetadata;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.RepairReply;
@@ -25,7 +25,6 @@ import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
@@ -261,7 +260,7 @@ class BulkRepairTest {
                         .metadata()
                         .membership()
                         .skipToEpoch(ShardFixture.EPOCH);
-        fixture.n1().shard().adopt(new ClusterMetadata(next, new TreeMap<>(), new TreeMap<>()));
+        fixture.n1().shard().adopt(TestMetadata.of(next));
     }
 
     /** Most keys are alone in their leaf, and each span of leaves is listed twice. */

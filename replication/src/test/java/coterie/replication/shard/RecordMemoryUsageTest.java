@@ -201,7 +201,7 @@ class RecordMemoryUsageTest {
                             cluster.applyMetadata(
                                     new Command.SetDisk(ScriptedCluster.id(node), id)));
         }
-        cluster.advanceMillis(20);
+        cluster.awaitStart();
         return cluster;
     }
 

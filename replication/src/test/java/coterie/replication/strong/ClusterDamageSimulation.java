@@ -12,8 +12,6 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.membership.metadata.Command;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.ring.Key;
@@ -105,8 +103,6 @@ final class ClusterDamageSimulation {
         this.seed = seed;
         this.random = new SplittableRandom(seed);
         this.fault = fault;
-        cluster.applyMetadata(
-                new Command.Upgrade(ClusterVersion.LATEST, cluster.membership().epoch()));
         cluster.advanceMillis(6_000);
     }
 

@@ -17,7 +17,6 @@ import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.membership.metadata.Command;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.storage.RegisterRowUpdate;
@@ -35,10 +34,10 @@ class CompressionTest {
     private static final String TEXT = "text ".repeat(1_000);
     private static final Content VALUE = RangeCluster.content(TEXT);
 
-    private final ScriptedCluster cluster = StrongScriptedCluster.bootstrap(3);
+    private final ScriptedCluster cluster = StrongScriptedCluster.bootstrap(3, ClusterVersion.V0_2);
 
     private void upgrade(ClusterVersion version) {
-        cluster.applyMetadata(new Command.Upgrade(version, cluster.membership().epoch()));
+        cluster.upgrade(version);
         cluster.advanceMillis(100);
     }
 

@@ -13,8 +13,6 @@ import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.membership.metadata.Command;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.ring.Key;
@@ -85,8 +83,6 @@ final class DiskDamageSimulation {
     DiskDamageSimulation(long seed, Fault fault) {
         this.random = new SplittableRandom(seed);
         this.fault = fault;
-        cluster.applyMetadata(
-                new Command.Upgrade(ClusterVersion.LATEST, cluster.membership().epoch()));
         cluster.advanceMillis(6_000);
     }
 

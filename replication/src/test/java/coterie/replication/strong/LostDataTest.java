@@ -18,7 +18,6 @@ import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.ScrubStatus;
 import coterie.replication.shard.CorruptKeys;
@@ -64,8 +63,6 @@ class LostDataTest {
 
     @BeforeEach
     void verifyTheNewCluster() {
-        cluster.applyMetadata(
-                new Command.Upgrade(ClusterVersion.LATEST, cluster.membership().epoch()));
         cluster.advanceMillis(5_000);
     }
 

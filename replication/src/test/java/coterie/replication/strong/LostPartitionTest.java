@@ -8,7 +8,6 @@ import static coterie.replication.strong.StrongScriptedCluster.start;
 import static coterie.replication.strong.StrongScriptedCluster.sweep;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.ring.PartitionId;
@@ -31,8 +30,6 @@ class LostPartitionTest {
 
     @BeforeEach
     void writeOneKeyInEachPartition() {
-        cluster.applyMetadata(
-                new Command.Upgrade(ClusterVersion.V0_6, cluster.membership().epoch()));
         cluster.advanceMillis(6_000);
         keys.forEach(key -> putOrDelete(cluster, "n1", key, "v"));
     }

@@ -8,8 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.membership.metadata.LeaseMetadata;
 import coterie.replication.strong.register.AcceptorRequest;
 import coterie.replication.strong.register.Ballot;
 import coterie.replication.strong.register.RecentWrites;
@@ -52,7 +50,9 @@ final class RangeCluster {
 
     static final String BUCKET = "~items@";
 
-    final ScriptedCluster nodes = StrongScriptedCluster.bootstrap(4);
+    /** The constructor raises the version. */
+    final ScriptedCluster nodes = StrongScriptedCluster.bootstrap(4, ClusterVersion.V0_3);
+
     final PartitionId partition = nodes.membership().ring().partitioner().of(key(""));
     final String primaryA = replica(0);
     final String primaryB = replica(1);
@@ -72,12 +72,7 @@ final class RangeCluster {
     RangeCluster(boolean isStrong, RangeFault fault, ClusterVersion version) {
         this.isStrong = isStrong;
         this.fault = fault;
-        nodes.applyMetadata(
-                new Command.SetLease(
-                        LeaseMetadata.DEFAULT.durationNanos(), nodes.membership().epoch()));
-        if (version != ClusterVersion.V0_3) {
-            nodes.applyMetadata(new Command.Upgrade(version, nodes.membership().epoch()));
-        }
+        nodes.upgrade(version);
         // Lets the start-up sweeps finish,
         // because they would repair the differences that a test sets up.
         nodes.advanceMillis(15_000);

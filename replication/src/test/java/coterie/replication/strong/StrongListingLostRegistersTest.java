@@ -43,6 +43,8 @@ class StrongListingLostRegistersTest {
     }
 
     private List<String> listKeysAt(String node) {
+        // All altered rows become durable together, so that no sweep repairs one from another.
+        cluster.advanceMillis(20);
         return StrongScriptedCluster.listAllKeys(cluster, node, "", ListRequest.MAX_LIMIT);
     }
 
@@ -78,7 +80,6 @@ class StrongListingLostRegistersTest {
                         cluster.membership().ring().partitioner().of(key),
                         new RegisterRowProbe.FunctionUpdate<>(update, 0, true),
                         new FailOnErrorListener());
-        cluster.advanceMillis(20);
     }
 
     private static final class FailOnErrorListener implements RegisterUpdateListener<Boolean> {

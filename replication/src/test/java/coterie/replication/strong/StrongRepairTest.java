@@ -16,6 +16,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.api.Failure;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongStatus;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.strong.register.Register;
 import coterie.replication.testkit.ScriptedCluster;
@@ -350,6 +351,10 @@ class StrongRepairTest {
         IntStream.range(0, 20).forEach(i -> putOrDelete(cluster, "n1", "k" + i, "v"));
         NODES.forEach(node -> cluster.disk(node).fill(false));
         cluster.advanceMillis(100);
+        // The replicas notice their full disks only at the first vote.
+        List<StrongOutcome> first = send(cluster, "n1", "first", unconditionalWrite("v", null));
+        cluster.advanceMillis(100);
+        assertThat(first).singleElement().isInstanceOf(Failure.QuorumNotMet.class);
         List<StrongOutcome> rejected = send(cluster, "n1", "new", unconditionalWrite("v", null));
         cluster.advanceMillis(100);
         assertThat(rejected).containsExactly(Failure.StorageFull.FULL);
@@ -366,6 +371,8 @@ class StrongRepairTest {
 
     @Test
     void corruptPartitionRowIsTreatedAsALostDiskBeforeVersion06() {
+        ScriptedCluster cluster =
+                StrongScriptedCluster.bootstrap(NODES.size(), ClusterVersion.V0_5);
         putOrDelete(cluster, "n1", "k", "v");
         cluster.shard("n2").requestFlush();
         cluster.advanceMillis(20);

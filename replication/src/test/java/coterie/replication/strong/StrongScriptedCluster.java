@@ -9,6 +9,7 @@ import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
 import coterie.replication.membership.DiskRegistry;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.testkit.ScriptedCluster;
@@ -71,9 +72,13 @@ final class StrongScriptedCluster {
 
     /** Starts a cluster whose disks are all registered. */
     static ScriptedCluster bootstrap(int nodes) {
-        ScriptedCluster cluster = new ScriptedCluster(nodes, 4);
+        return bootstrap(nodes, ClusterVersion.LATEST);
+    }
+
+    static ScriptedCluster bootstrap(int nodes, ClusterVersion version) {
+        ScriptedCluster cluster = new ScriptedCluster(nodes, 4, version);
         NODES.subList(0, nodes).forEach(node -> registerDisk(cluster, node));
-        cluster.advanceMillis(20);
+        cluster.awaitStart();
         return cluster;
     }
 

@@ -4,8 +4,7 @@ import static coterie.replication.strong.StrongScriptedCluster.key;
 import static coterie.replication.strong.StrongScriptedCluster.putOrDelete;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.membership.metadata.LeaseMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Event;
 import coterie.replication.strong.register.AcceptorReply;
 import coterie.replication.strong.register.AcceptorReply.CurrentState;
@@ -34,22 +33,18 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class VolatilePromiseTest {
 
-    private final ScriptedCluster cluster = new ScriptedCluster(3, 1);
+    private ScriptedCluster cluster = start(ClusterVersion.LATEST);
     private long lastMessageId = 1L << 40;
 
-    VolatilePromiseTest() {
+    private static ScriptedCluster start(ClusterVersion version) {
+        ScriptedCluster cluster = new ScriptedCluster(3, 1, version);
         List.of("n1", "n2", "n3")
                 .forEach(node -> StrongScriptedCluster.registerDisk(cluster, node));
         cluster.advanceMillis(15_000);
         // The first write stores the partition's promise ceiling.
         putOrDelete(cluster, "n1", "first", "stores the ceiling");
         cluster.advanceMillis(100);
-    }
-
-    private void finalizeUpgrade() {
-        cluster.applyMetadata(
-                new Command.SetLease(
-                        LeaseMetadata.DEFAULT.durationNanos(), cluster.membership().epoch()));
+        return cluster;
     }
 
     private Ballot ballot(long round) {
@@ -105,15 +100,15 @@ class VolatilePromiseTest {
 
     @Test
     void aNewKeyTakesOneSyncOnceTheUpgradeIsFinal() {
+        cluster = start(ClusterVersion.V0_2);
         assertThat(countSyncs(() -> putOrDelete(cluster, "n1", "a", "v"))).isEqualTo(2);
-        finalizeUpgrade();
+        cluster.upgrade(ClusterVersion.V0_3);
         assertThat(countSyncs(() -> putOrDelete(cluster, "n1", "b", "v"))).isEqualTo(1);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {100, 1_000_000})
     void promiseBelowOrAboveTheStoredCeilingSurvivesACrash(long round) {
-        finalizeUpgrade();
         assertThat(sendAndAwaitReply("k", new Prepare(ballot(round))))
                 .isInstanceOf(CurrentState.class);
         assertThat(sendAndAwaitReply("k", accept(round - 2))).isInstanceOf(Refused.class);
@@ -123,7 +118,6 @@ class VolatilePromiseTest {
 
     @Test
     void aPromiseReportsAVoteThatIsStillBeingStored() {
-        finalizeUpgrade();
         send("k", accept(50));
         assertThat(((CurrentState) sendAndAwaitReply("k", new Prepare(ballot(100)))).ballot())
                 .isEqualTo(ballot(50));
@@ -131,7 +125,6 @@ class VolatilePromiseTest {
 
     @Test
     void theFirstPromiseAfterAFailedCommitIsStored() {
-        finalizeUpgrade();
         cluster.disk("n1").failSyncs(1);
         send("k", accept(50));
         cluster.advanceMillis(100);
@@ -141,7 +134,6 @@ class VolatilePromiseTest {
 
     @Test
     void oldestInMemoryPromiseIsStoredWhenTheLimitIsReached() {
-        finalizeUpgrade();
         for (int i = 0; i <= StrongReplica.MAX_VOLATILE_PROMISES; i++) {
             send("k" + i, new Prepare(ballot(100)));
         }
@@ -155,7 +147,6 @@ class VolatilePromiseTest {
 
     @Test
     void restartedReplicaRejectsOnlyTheFirstCachedBallot() {
-        finalizeUpgrade();
         List<String> keys = List.of("a", "b", "c", "d");
         keys.forEach(key -> putOrDelete(cluster, "n1", key, "before"));
         restart(StrongScriptedCluster.primaries(cluster, "a").getLast());

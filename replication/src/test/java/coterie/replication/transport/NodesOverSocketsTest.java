@@ -14,9 +14,9 @@ import coterie.replication.api.PutRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.ShardDependencies;
+import coterie.replication.testkit.TestMetadata;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -68,7 +68,7 @@ class NodesOverSocketsTest {
                             Await.next(engines),
                             event -> {}));
         }
-        Node node = new Node(self, ClusterMetadata.initial(RING), NodeSettings.DEFAULT, parts);
+        Node node = new Node(self, TestMetadata.of(RING), NodeSettings.DEFAULT, parts);
         fixture.start(transport, node.peerListener());
         node.start();
         return new StartedNode(node, transport);
