@@ -47,6 +47,9 @@ class DynamoSimulationTest {
         }
 
         assertThat(violations).isEmpty();
+        if (!seeds.isStandard()) {
+            return;
+        }
         assertThat(
                         Stream.of(
                                 "PutItem",

@@ -5,10 +5,19 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 
-/** A range of simulation seeds that includes both ends. */
-public record Seeds(long first, long last) implements Iterable<Long> {
+/**
+ * A range of simulation seeds that includes both ends.
+ *
+ * @param isStandard false if a property has selected the range. A test requires rare events and
+ *     averages only of its standard seeds, so that any one seed can be repeated
+ */
+public record Seeds(long first, long last, boolean isStandard) implements Iterable<Long> {
 
     private static final Pattern RANGE = Pattern.compile("(\\d{1,18})(?:\\.\\.(\\d{1,18}))?");
+
+    public Seeds(long first, long last) {
+        this(first, last, true);
+    }
 
     /**
      * The seeds of a long-running test: the range in {@code -Dseeds=FIRST..LAST}, or by default
@@ -16,7 +25,8 @@ public record Seeds(long first, long last) implements Iterable<Long> {
      */
     public static Seeds fromPropertyOrFirst(long count) {
         long first = parse(System.getProperty("seeds.first", "1")).first();
-        return parse(System.getProperty("seeds", first + ".." + (first + count - 1)));
+        Seeds seeds = parse(System.getProperty("seeds", first + ".." + (first + count - 1)));
+        return new Seeds(seeds.first, seeds.last, seeds.first == 1 && seeds.last == count);
     }
 
     /** Parses {@code FIRST..LAST}, or a single seed. */

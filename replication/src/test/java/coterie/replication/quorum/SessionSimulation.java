@@ -11,8 +11,10 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.testkit.VersionPlan;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RepairRequest;
@@ -61,7 +63,8 @@ final class SessionSimulation {
     private static final int REQUESTS = 150;
     private static final int TIMEOUT_MILLIS = 60;
 
-    private final ScriptedCluster cluster = new ScriptedCluster(NODES.size(), 4);
+    private final VersionPlan versions;
+    private final ScriptedCluster cluster;
     private final SessionHistory history = new SessionHistory();
     private final SplittableRandom random;
     private final InjectedFault fault;
@@ -74,6 +77,8 @@ final class SessionSimulation {
     SessionSimulation(long seed, InjectedFault fault) {
         this.random = new SplittableRandom(seed);
         this.fault = fault;
+        this.versions = VersionPlan.of(seed);
+        this.cluster = new ScriptedCluster(NODES.size(), 4, versions.initial());
         this.losesADisk = random.nextBoolean();
     }
 
@@ -83,6 +88,9 @@ final class SessionSimulation {
         cluster.advanceMillis(2_000);
         cluster.setMessageFilter(this::shouldDeliver);
         for (int i = 0; i < REQUESTS; i++) {
+            if (i == REQUESTS / 2 && versions.upgradesMidway()) {
+                cluster.upgrade(ClusterVersion.LATEST);
+            }
             injectRandomEvent();
             int key = random.nextInt(KEYS);
             isReading = random.nextInt(3) > 0;
@@ -179,11 +187,11 @@ final class SessionSimulation {
     private boolean shouldDeliver(NodeId to, Message message) {
         boolean isLost = random.nextInt(5) == 0;
         return switch (message) {
-            case WriteRequest.Replicate replicate -> {
+            case WriteRequest.Replicate _, WriteRequest.ReplicateDelta _ -> {
                 if (shouldForgeAck(isLost) && !cluster.senderOf(message).equals(to)) {
                     cluster.node(cluster.senderOf(message).value())
                             .peerListener()
-                            .onMessage(to, new PeerReply.Stored(replicate.id(), replicate.epoch()));
+                            .onMessage(to, new PeerReply.Stored(message.id(), message.epoch()));
                 }
                 yield !isLost && !(isReading && fault == InjectedFault.NO_WRITE_BACK);
             }

@@ -28,7 +28,9 @@ class SessionSimulationTest {
             assertThat(history.violations()).as("seed %d", seed).isEmpty();
             checkedReads += history.checkedReads();
         }
-        assertThat(checkedReads).isGreaterThan(30 * seeds.count());
+        if (seeds.isStandard()) {
+            assertThat(checkedReads).isGreaterThan(30 * seeds.count());
+        }
     }
 
     @Test
@@ -59,6 +61,13 @@ class SessionSimulationTest {
         ExposingSeed.find(
                 "session." + fault,
                 LONG_SEEDS,
-                seed -> !new SessionSimulation(seed, fault).run().violations().isEmpty());
+                seed -> !new SessionSimulation(seed, fault).run().violations().isEmpty(),
+                seed ->
+                        assertThat(
+                                        new SessionSimulation(
+                                                        seed, SessionSimulation.InjectedFault.NONE)
+                                                .run()
+                                                .violations())
+                                .isEmpty());
     }
 }

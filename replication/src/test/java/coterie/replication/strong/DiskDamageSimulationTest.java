@@ -74,7 +74,10 @@ class DiskDamageSimulationTest {
                         300,
                         seed ->
                                 catchThrowable(() -> runClusters(new Seeds(seed, seed), fault))
-                                        != null);
+                                        != null,
+                        seed ->
+                                runClusters(
+                                        new Seeds(seed, seed), ClusterDamageSimulation.Fault.NONE));
 
         assertThatThrownBy(() -> runClusters(new Seeds(exposing, exposing), fault))
                 .hasMessageContaining(finding);
@@ -88,7 +91,8 @@ class DiskDamageSimulationTest {
                 ExposingSeed.find(
                         "disk." + fault,
                         300,
-                        seed -> catchThrowable(() -> run(new Seeds(seed, seed), fault)) != null);
+                        seed -> catchThrowable(() -> run(new Seeds(seed, seed), fault)) != null,
+                        seed -> run(new Seeds(seed, seed), DiskDamageSimulation.Fault.NONE));
 
         assertThatThrownBy(() -> run(new Seeds(exposing, exposing), fault))
                 .hasMessageContaining("[wrong ");

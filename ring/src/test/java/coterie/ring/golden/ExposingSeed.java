@@ -1,11 +1,14 @@
 package coterie.ring.golden;
 
+import static org.assertj.core.api.Assertions.assertThatCode;
+
 import java.io.IOException;
 import java.io.Reader;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
+import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 
 /**
@@ -23,9 +26,23 @@ public final class ExposingSeed {
      * Tries the stored seed, and then all from 1 to {@code lastSeed}.
      *
      * @param fault the key of the stored seed
+     * @param assertPassesWithoutFault runs the seed that was found without the fault. That run
+     *     fails if the product has the same bug
      * @throws AssertionError if no seed exposes the fault
      */
-    public static long find(String fault, long lastSeed, LongPredicate isExposed) {
+    public static long find(
+            String fault,
+            long lastSeed,
+            LongPredicate isExposed,
+            LongConsumer assertPassesWithoutFault) {
+        long seed = search(fault, lastSeed, isExposed);
+        assertThatCode(() -> assertPassesWithoutFault.accept(seed))
+                .as("seed %d without %s", seed, fault)
+                .doesNotThrowAnyException();
+        return seed;
+    }
+
+    private static long search(String fault, long lastSeed, LongPredicate isExposed) {
         long stored = storedSeed(fault);
         if (stored <= lastSeed && isExposed.test(stored)) {
             return stored;

@@ -105,7 +105,7 @@ final class CorruptionInjector {
         return cluster.machines().stream()
                 .filter(other -> other != machine)
                 .filter(other ->
-                        !cluster.scenario().churn().hasMetadataLog()
+                        cluster.scenario().churn().isRingFixed()
                                 || cluster.isPrimaryInAllRings(
                                         other, key, found.record().replicaCount()))
                 .map(other -> other.durableRecord(key))

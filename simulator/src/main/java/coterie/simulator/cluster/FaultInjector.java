@@ -230,6 +230,8 @@ final class FaultInjector {
         return switch (message) {
             case WriteRequest.Replicate replicate ->
                     redirectToFallback(to, replicate.id(), replicate.key());
+            case WriteRequest.ReplicateDelta delta ->
+                    redirectToFallback(to, delta.id(), delta.key());
             case PeerRequest.Read read -> redirectToFallback(to, read.id(), read.key());
             case PeerRequest<?> _,
                     PeerReply _,

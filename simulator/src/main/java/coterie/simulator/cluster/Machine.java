@@ -378,6 +378,7 @@ final class Machine {
         if (disks.corruptRecord(key)) {
             cluster.scheduler().trace("corrupt", id + " " + key);
             cluster.recordCoverage(CoverageEvent.RECORD_CORRUPTED);
+            cluster.recordCorruption(key);
         }
     }
 

@@ -1,12 +1,16 @@
 package coterie.simulator.cluster;
 
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.shard.RingSettings;
+import coterie.replication.testkit.VersionPlan;
 import coterie.simulator.consensus.LogProtocol;
 import java.util.SplittableRandom;
 
 /**
  * The parameters of the membership changes in a run.
  *
- * @param hasMetadataLog whether the nodes run a metadata log; if not, the ring never changes
+ * @param hasMetadataLog whether the nodes run a metadata log; if not, they need no leases
+ * @param isRingFixed whether neither the operator nor a test changes the ring
  * @param ringChangeCount the number of ring changes, requested one after another
  * @param maxMembers the maximum number of members at one time
  * @param pauseNanos the operator's mean pause between changes
@@ -16,9 +20,11 @@ import java.util.SplittableRandom;
  * @param changesBucketProperties whether bucket properties change during the run, in which case
  *     clients do not rely on them
  * @param logProtocol the consensus protocol
+ * @param versions the cluster version, and whether it changes
  */
 public record MembershipChurn(
         boolean hasMetadataLog,
+        boolean isRingFixed,
         int ringChangeCount,
         int maxMembers,
         long pauseNanos,
@@ -26,26 +32,72 @@ public record MembershipChurn(
         long leaseNanos,
         int maxDriftPpm,
         boolean changesBucketProperties,
-        LogProtocol logProtocol) {
+        LogProtocol logProtocol,
+        VersionPlan versions) {
 
     /** The clock drift that the cluster is designed to tolerate: 1%. */
     static final int MAX_DRIFT_PPM = 10_000;
 
-    private static final long LEASE_NANOS = 2_000 * Scenario.MILLIS;
+    /** Short leases, so that a script need not wait long for one to expire. */
+    static final RingSettings SHORT_LEASES = new RingSettings(2_000 * Scenario.MILLIS, 3);
 
     /** A fixed ring, without a metadata log. */
     public static final MembershipChurn NONE =
-            new MembershipChurn(false, 0, 0, 1, 1, LEASE_NANOS, 0, false, LogProtocol.PAXOS);
+            new MembershipChurn(
+                    false,
+                    true,
+                    0,
+                    0,
+                    1,
+                    1,
+                    SHORT_LEASES.leaseNanos(),
+                    0,
+                    false,
+                    LogProtocol.PAXOS,
+                    VersionPlan.LATEST);
 
     /** The nodes run a metadata log, but the ring changes only when a test requests it. */
-    static final MembershipChurn ON_DEMAND =
-            new MembershipChurn(true, 0, 0, 1, 3, LEASE_NANOS, 0, false, LogProtocol.PAXOS);
+    static MembershipChurn onDemand(RingSettings settings, int maxDriftPpm) {
+        return new MembershipChurn(
+                true,
+                false,
+                0,
+                0,
+                1,
+                settings.voters(),
+                settings.leaseNanos(),
+                maxDriftPpm,
+                false,
+                LogProtocol.PAXOS,
+                VersionPlan.LATEST);
+    }
+
+    /** A fixed ring, with a metadata log and the default leases. */
+    static MembershipChurn fixedRing(VersionPlan versions) {
+        RingSettings settings = RingSettings.DEFAULT;
+        return new MembershipChurn(
+                true,
+                true,
+                0,
+                0,
+                1,
+                settings.voters(),
+                settings.leaseNanos(),
+                MAX_DRIFT_PPM,
+                false,
+                LogProtocol.PAXOS,
+                versions);
+    }
 
     /** Draws random parameters for the given number of ring changes. */
     static MembershipChurn draw(
-            SplittableRandom random, int ringChangeCount, LogProtocol logProtocol) {
+            SplittableRandom random,
+            int ringChangeCount,
+            LogProtocol logProtocol,
+            VersionPlan versions) {
         return new MembershipChurn(
                 true,
+                false,
                 ringChangeCount,
                 random.nextInt(5, 8),
                 random.nextLong(10, 1_500) * Scenario.MILLIS,
@@ -53,7 +105,24 @@ public record MembershipChurn(
                 random.nextLong(600, 3_000) * Scenario.MILLIS,
                 random.nextInt(3) == 0 ? 0 : MAX_DRIFT_PPM,
                 random.nextBoolean(),
-                logProtocol);
+                logProtocol,
+                versions);
+    }
+
+    /** Returns a copy for a workload that needs the features of this version. */
+    MembershipChurn atLeast(ClusterVersion oldest) {
+        return new MembershipChurn(
+                hasMetadataLog,
+                isRingFixed,
+                ringChangeCount,
+                maxMembers,
+                pauseNanos,
+                maxVoters,
+                leaseNanos,
+                maxDriftPpm,
+                changesBucketProperties,
+                logProtocol,
+                versions.atLeast(oldest));
     }
 
     /** Draws a machine's clock drift, with a bias towards zero and the two extremes. */

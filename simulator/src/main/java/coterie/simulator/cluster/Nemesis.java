@@ -131,9 +131,14 @@ final class Nemesis {
     }
 
     private void rollBackDisks() {
-        // The metadata log must not be rolled back, because the node would lose its Paxos promises.
-        boolean hasMetadataLog = cluster.scenario().churn().hasMetadataLog();
-        Machine machine = hasMetadataLog ? null : rollbacks.backUpOrRestore();
+        MembershipChurn churn = cluster.scenario().churn();
+        if (!churn.isRingFixed()) {
+            return; // some workloads of such runs restore disks themselves
+        }
+        Machine machine =
+                churn.hasMetadataLog()
+                        ? rollbacks.backUpOrRestoreIfDetectable()
+                        : rollbacks.backUpOrRestore();
         if (machine != null) {
             restartLater(machine);
         }
@@ -155,7 +160,7 @@ final class Nemesis {
         SimulatedProcess process = machine.process();
         boolean isNonReplica =
                 !ring.preferenceList(ring.partitioner().of(key), 1).isPrimary(machine.id());
-        if (process != null && isNonReplica && !cluster.scenario().churn().hasMetadataLog()) {
+        if (process != null && isNonReplica && cluster.scenario().churn().isRingFixed()) {
             String name = "stray-" + misroutedWrites++;
             cluster.history(key).recordRejected(name, "misrouted to a non-replica");
             Message write =

@@ -69,7 +69,7 @@ public enum Rule {
      * up.
      */
     OWED_IS_PAID,
-    /** Only a node that has lost data reports a rollback of its data directory. */
+    /** Only a node that has lost data reports a loss, or a rollback of its data directory. */
     NO_FALSE_ACCUSATION,
 
     /** Each slot of the metadata log has one entry, which produces the same state on every node. */

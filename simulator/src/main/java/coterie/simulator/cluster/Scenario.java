@@ -1,7 +1,9 @@
 package coterie.simulator.cluster;
 
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.RepairSettings;
+import coterie.replication.testkit.VersionPlan;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -149,22 +151,34 @@ public record Scenario(
         }
         // A long run gives tombstones time to be purged, and hints time to expire.
         boolean isLongRun = random.nextInt(5) == 0;
-        return new Scenario(
-                seed,
-                ring(members, partitions, random),
-                shardCounts,
-                keys(isLongRun ? random.nextInt(6, 20) : random.nextInt(1, 7)),
-                isLongRun ? random.nextInt(2, 5) : random.nextInt(2, 9),
-                isLongRun ? random.nextInt(80, 160) : random.nextInt(80, 320),
-                (isLongRun ? random.nextLong(1_500, 4_000) : random.nextLong(2, 60)) * MILLIS,
-                random.nextInt(4) == 0 ? random.nextInt(2, 5) : 4_096,
-                random.nextInt(5) == 0 ? random.nextInt(2, 6) : 100,
-                drawNetworkFaults(random),
-                drawNodeFailures(random, isLongRun),
-                LatencyModel.VARIED,
-                drawRepairConfig(random),
-                MembershipChurn.NONE,
-                fault);
+        Scenario withoutLog =
+                new Scenario(
+                        seed,
+                        ring(members, partitions, random),
+                        shardCounts,
+                        keys(isLongRun ? random.nextInt(6, 20) : random.nextInt(1, 7)),
+                        isLongRun ? random.nextInt(2, 5) : random.nextInt(2, 9),
+                        isLongRun ? random.nextInt(80, 160) : random.nextInt(80, 320),
+                        (isLongRun ? random.nextLong(1_500, 4_000) : random.nextLong(2, 60))
+                                * MILLIS,
+                        random.nextInt(4) == 0 ? random.nextInt(2, 5) : 4_096,
+                        random.nextInt(5) == 0 ? random.nextInt(2, 6) : 100,
+                        drawNetworkFaults(random),
+                        drawNodeFailures(random, isLongRun),
+                        LatencyModel.VARIED,
+                        drawRepairConfig(random),
+                        MembershipChurn.NONE,
+                        fault);
+        // Only nodes without a log can be rolled back unnoticed, because Paxos relies on its
+        // promises.
+        VersionPlan versions = VersionPlan.of(seed);
+        boolean hasUnnoticedRollbacks =
+                versions.equals(VersionPlan.LATEST)
+                        && withoutLog.nodeFailures.wipeIntervalNanos() > 0
+                        && random.nextBoolean();
+        return hasUnnoticedRollbacks
+                ? withoutLog
+                : withoutLog.with(MembershipChurn.fixedRing(versions));
     }
 
     /**
@@ -231,7 +245,7 @@ public record Scenario(
                         nodeFailures.maxDowntimeNanos()),
                 LatencyModel.VARIED,
                 drawRepairConfig(random),
-                MembershipChurn.draw(random, changes, log),
+                MembershipChurn.draw(random, changes, log, VersionPlan.of(seed)),
                 fault);
     }
 
@@ -241,7 +255,6 @@ public record Scenario(
      */
     static Scenario forScript(long seed, int clients, int maxDriftPpm, PlantedFault fault) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x91_07);
-        MembershipChurn defaults = MembershipChurn.ON_DEMAND;
         return new Scenario(
                 seed,
                 ring(4, FIXED_PARTITIONS, null),
@@ -256,16 +269,7 @@ public record Scenario(
                 NodeFailures.NONE,
                 LatencyModel.VARIED,
                 RepairConfig.DEFAULT,
-                new MembershipChurn(
-                        true,
-                        0,
-                        defaults.maxMembers(),
-                        defaults.pauseNanos(),
-                        defaults.maxVoters(),
-                        defaults.leaseNanos(),
-                        maxDriftPpm,
-                        false,
-                        LogProtocol.PAXOS),
+                MembershipChurn.onDemand(MembershipChurn.SHORT_LEASES, maxDriftPpm),
                 fault);
     }
 
@@ -303,6 +307,30 @@ public record Scenario(
                 latency,
                 repairConfig,
                 churn,
+                fault);
+    }
+
+    /** Returns a copy for a workload that needs the features of this version. */
+    Scenario atLeast(ClusterVersion oldest) {
+        return with(churn.atLeast(oldest));
+    }
+
+    private Scenario with(MembershipChurn newChurn) {
+        return new Scenario(
+                seed,
+                ring,
+                shards,
+                keys,
+                clients,
+                requests,
+                thinkTimeNanos,
+                maxRequestsInFlight,
+                maxSiblings,
+                networkFaults,
+                nodeFailures,
+                latency,
+                repairConfig,
+                newChurn,
                 fault);
     }
 

@@ -2,8 +2,11 @@ package coterie.simulator.cluster;
 
 import coterie.consensus.Snapshot;
 import coterie.replication.NodeRepair;
+import coterie.replication.api.Losses;
 import coterie.replication.membership.BootstrapSnapshot;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.LeaseMetadata;
 import coterie.replication.membership.metadata.MemberAddress;
@@ -42,6 +45,7 @@ import java.util.stream.Stream;
 final class SimulatedCluster {
 
     private static final int MAX_N_WITH_RING_CHANGES = 3;
+    private static final long OPERATOR_TIMEOUT_NANOS = 5_000 * Scenario.MILLIS;
 
     private final Scenario scenario;
     private final TracedScheduler scheduler;
@@ -62,10 +66,12 @@ final class SimulatedCluster {
     private final List<Consumer<NodeId>> dotListeners = new ArrayList<>();
     private final Map<Event, Integer> eventCounts = new EnumMap<>(Event.class);
     private final Set<CoverageEvent> coverageEvents = EnumSet.noneOf(CoverageEvent.class);
+    private final Set<String> corruptedKeys = new TreeSet<>();
     private BooleanSupplier ringChangesPending = () -> false;
     private BooleanSupplier scriptPending = () -> false;
     private Interceptor interceptor = Interceptor.NONE;
     private boolean hasStrongKeys;
+    private boolean isUpgradeHeld = true;
     private boolean healing;
     private int responseCount;
     private int failureCount;
@@ -93,8 +99,10 @@ final class SimulatedCluster {
         for (int i = 0; i < nodes.size(); i++) {
             addMachine(nodes.get(i), scenario.shards().get(i), random.split());
         }
-        ClusterMetadata initial = ClusterMetadata.initial(scenario.ring(), addresses(nodes));
-        if (scenario.churn().hasMetadataLog()) {
+        ClusterMetadata initial =
+                ClusterMetadata.initial(scenario.ring(), addresses(nodes))
+                        .upgradedTo(scenario.churn().versions().initial());
+        if (initial.supports(ClusterVersion.V0_3)) {
             long lease = scenario.churn().leaseNanos();
             initial = initial.with(new LeaseMetadata(lease, lease));
         }
@@ -278,9 +286,7 @@ final class SimulatedCluster {
      */
     int maxReplicaCount() {
         int owners = minPartitionOwnerCount();
-        return scenario.churn().hasMetadataLog()
-                ? Math.min(MAX_N_WITH_RING_CHANGES, owners)
-                : owners;
+        return scenario.churn().isRingFixed() ? owners : Math.min(MAX_N_WITH_RING_CHANGES, owners);
     }
 
     /** The active rings, according to the latest cluster metadata. */
@@ -476,16 +482,50 @@ final class SimulatedCluster {
         return logProtocol;
     }
 
+    /** Whether the leader must leave the cluster at its version. */
+    boolean isUpgradeHeld() {
+        return isUpgradeHeld;
+    }
+
+    /** Finalizes the upgrade. If this proposal fails, the leader repeats it. */
+    void upgrade() {
+        scheduler.trace("upgrade", "");
+        isUpgradeHeld = false;
+        Command upgrade = new Command.Upgrade(ClusterVersion.LATEST, topology().epoch());
+        servingProcesses().stream()
+                .findFirst()
+                .ifPresent(process ->
+                        process.node().propose(upgrade, OPERATOR_TIMEOUT_NANOS, _ -> {}));
+    }
+
+    /** Records that a record or register of the key was corrupted. */
+    void recordCorruption(Key key) {
+        corruptedKeys.add(key.toString());
+    }
+
     /**
-     * Acts as the operator. A corrupt record looks lost once the other replicas have purged the
-     * key. If it did hold the only copy of a write, the final checks still fail.
+     * Acts as the operator, but only for keys that the run has corrupted. A corrupt record looks
+     * lost once the other replicas have purged the key. If it did hold the only copy of a write,
+     * the final checks still fail.
      */
     void acceptReportedLosses() {
         for (SimulatedProcess process : processes()) {
             NodeRepair repair = process.node().repair();
-            if (repair.scrubStatus().lost().count() > 0) {
-                process.runIfAlive(() -> repair.acceptLosses(5_000 * Scenario.MILLIS, _ -> {}));
+            Losses lost = repair.scrubStatus().lost();
+            if (!wasCorrupted(lost)) {
+                violations.report(
+                        Rule.NO_FALSE_ACCUSATION,
+                        process.self() + " wrongly reports the loss of " + lost.describe());
+            } else if (lost.count() > 0) {
+                process.runIfAlive(() -> repair.acceptLosses(OPERATOR_TIMEOUT_NANOS, _ -> {}));
             }
         }
+    }
+
+    private boolean wasCorrupted(Losses lost) {
+        return lost.partitions().isEmpty()
+                && lost.keyCount() <= corruptedKeys.size()
+                && corruptedKeys.containsAll(lost.keys())
+                && corruptedKeys.containsAll(lost.strongKeys());
     }
 }

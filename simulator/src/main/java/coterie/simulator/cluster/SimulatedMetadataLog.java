@@ -5,9 +5,11 @@ import coterie.replication.membership.DiskRegistration;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.MetadataLogListener;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.StateStore;
 import coterie.ring.NodeId;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -98,6 +100,11 @@ final class SimulatedMetadataLog implements MetadataLogListener {
         process.faults().ringFaults().onMetadata(metadata);
         removedPeers.removeAll(metadata.addresses().keySet());
         removedPeers.forEach(process::disconnectFrom);
+    }
+
+    @Override
+    public boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
+        return state.supports(version) || !cluster.isUpgradeHeld();
     }
 
     @Override

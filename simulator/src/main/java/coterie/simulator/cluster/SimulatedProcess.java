@@ -79,7 +79,7 @@ final class SimulatedProcess {
         SimulatedMetadataLog simulatedLog = metadataLog;
         ClusterMetadata metadata =
                 simulatedLog == null
-                        ? ClusterMetadata.initial(cluster.scenario().ring())
+                        ? cluster.metadataChecker().latestMetadata()
                         : simulatedLog.state();
         MetadataLog log = simulatedLog == null ? null : simulatedLog.metadataLog();
         this.node =

@@ -39,6 +39,9 @@ public final class Simulation {
      */
     private static final long CHANGE_TIMEOUT_NANOS = 30_000 * Scenario.MILLIS;
 
+    /** How long a test that brings its own clients runs them, at least. */
+    private static final long SCRIPTED_WORKLOAD_NANOS = 20_000 * Scenario.MILLIS;
+
     private static final long STEP_NANOS = 100 * Scenario.MILLIS;
 
     private final TraceHash trace;
@@ -127,10 +130,15 @@ public final class Simulation {
 
     private Result run(Consumer<RingChangeScript> scriptSetup, boolean awaitsHealing) {
         cluster.machines().forEach(Machine::start);
-        runWhile(() -> scheduler.now() < READY_TIMEOUT_NANOS && !areAllNodesVerified());
+        runWhile(() ->
+                scheduler.now() < READY_TIMEOUT_NANOS
+                        && !cluster.processes().stream().allMatch(this::isReady));
         clients.forEach(SimulatedClient::start);
         nemesis.start();
         operator.start();
+        if (cluster.scenario().churn().versions().upgradesMidway()) {
+            scheduleUpgrade();
+        }
         RingChangeScript script = new RingChangeScript(cluster, operator, scriptRandom);
         cluster.setScriptPending(script::hasPendingTasks);
         scriptSetup.accept(script);
@@ -162,8 +170,21 @@ public final class Simulation {
                 || (!operator.isDone() && scheduler.now() < changesDeadlineNanos);
     }
 
-    private boolean areAllNodesVerified() {
-        return cluster.processes().stream().allMatch(process -> process.node().isVerified());
+    /** Runs with ring changes do not wait for a leader, so that faults also hit the bootstrap. */
+    private boolean isReady(SimulatedProcess process) {
+        return process.node().isVerified()
+                && (!cluster.scenario().churn().isRingFixed()
+                        || process.node().hasLease(process.clockNanos()));
+    }
+
+    /** The clients need at least their pauses, so the upgrade falls between their requests. */
+    private void scheduleUpgrade() {
+        Scenario scenario = cluster.scenario();
+        long workloadNanos =
+                scenario.clients() == 0
+                        ? SCRIPTED_WORKLOAD_NANOS
+                        : scenario.thinkTimeNanos() * scenario.requests() / scenario.clients();
+        scheduler.after(workloadNanos / 2, "the operator", cluster::upgrade);
     }
 
     private void runWhile(BooleanSupplier condition) {

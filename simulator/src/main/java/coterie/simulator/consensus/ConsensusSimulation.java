@@ -18,6 +18,9 @@ final class ConsensusSimulation {
     private static final long RECOVERY_NANOS = 7_000 * ConsensusScenario.MILLIS;
     private static final long FINAL_PROPOSAL_TIMEOUT_NANOS = 4_000 * ConsensusScenario.MILLIS;
 
+    /** A lagging learner asks random peers at random times, so no short limit suits every seed. */
+    private static final int MAX_CATCH_UP_SECONDS = 120;
+
     private ConsensusSimulation() {}
 
     /**
@@ -65,6 +68,9 @@ final class ConsensusSimulation {
             }
         }
         time.advanceNanos(FINAL_PROPOSAL_TIMEOUT_NANOS);
+        for (int second = 0; second < MAX_CATCH_UP_SECONDS && !hasConverged(cluster); second++) {
+            time.advanceMillis(1_000);
+        }
         checker.checkFinalState(cluster.hosts(), finalProposals);
         long slots =
                 cluster.hosts().stream()
@@ -78,5 +84,13 @@ final class ConsensusSimulation {
                 checker.events(),
                 checker.hash(),
                 slots);
+    }
+
+    private static boolean hasConverged(ConsensusCluster cluster) {
+        return cluster.hosts().stream()
+                        .map(host -> host.stateMachine().appliedCommands())
+                        .distinct()
+                        .count()
+                == 1;
     }
 }

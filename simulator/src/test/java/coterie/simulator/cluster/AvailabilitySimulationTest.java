@@ -2,6 +2,7 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Event;
 import coterie.replication.testkit.Seeds;
 import java.util.ArrayList;
@@ -35,8 +36,8 @@ class AvailabilitySimulationTest {
             List<StrongKeyWorkload> workloads = new ArrayList<>();
             Simulation.run(
                     variant.apply(
-                            Scenario.withRingChanges(
-                                    seed, seed % 3 == 0 ? 2 : 0, PlantedFault.NONE)),
+                            Scenario.withRingChanges(seed, seed % 3 == 0 ? 2 : 0, PlantedFault.NONE)
+                                    .atLeast(ClusterVersion.V0_5)),
                     (_, _, _) -> {},
                     script -> {
                         clusters.add(script.cluster());
@@ -61,6 +62,9 @@ class AvailabilitySimulationTest {
                     });
         }
         assertThat(failures).isEmpty();
+        if (!seeds.isStandard()) {
+            return;
+        }
         assertThat(observedEvents)
                 .contains(
                         Event.TOMBSTONE_PURGED,

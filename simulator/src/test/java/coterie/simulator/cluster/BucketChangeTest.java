@@ -10,7 +10,6 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.ProposalResult;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.WriteRequest;
@@ -40,13 +39,6 @@ class BucketChangeTest {
                                     BucketProperties.Conflict.SIBLINGS)));
 
     private final FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE);
-
-    BucketChangeTest() {
-        Command upgrade =
-                new Command.Upgrade(ClusterVersion.V0_5, cluster.node(0).topology().epoch());
-        cluster.sendAndAwait(
-                listener -> cluster.node(0).propose(upgrade, TIMEOUT_NANOS, listener::accept));
-    }
 
     /** Returns whether the result is partial. */
     private boolean setN() {

@@ -84,20 +84,19 @@ class CoverageTest {
             LongFunction<Scenario> scenarios,
             Set<Event> events,
             Set<CoverageEvent> failures) {
-        Map<Long, Set<Enum<?>>> reachedBySeed = new HashMap<>();
+        Map<Long, Simulation.Result> results = new HashMap<>();
+        LongFunction<Simulation.Result> run =
+                seed -> results.computeIfAbsent(seed, _ -> Simulation.run(scenarios.apply(seed)));
         for (Enum<?> wanted : Stream.<Enum<?>>concat(events.stream(), failures.stream()).toList()) {
             ExposingSeed.find(
                     prefix + wanted.name(),
                     SEEDS,
-                    seed ->
-                            reachedBySeed
-                                    .computeIfAbsent(seed, _ -> reachedIn(scenarios.apply(seed)))
-                                    .contains(wanted));
+                    seed -> reachedIn(run.apply(seed)).contains(wanted),
+                    seed -> assertThat(run.apply(seed).violations()).isEmpty());
         }
     }
 
-    private static Set<Enum<?>> reachedIn(Scenario scenario) {
-        Simulation.Result result = Simulation.run(scenario);
+    private static Set<Enum<?>> reachedIn(Simulation.Result result) {
         Set<Enum<?>> reached = new HashSet<>(result.eventCounts().keySet());
         reached.addAll(result.coverageEvents());
         return reached;

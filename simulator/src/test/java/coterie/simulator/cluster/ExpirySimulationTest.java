@@ -2,6 +2,7 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Event;
 import coterie.replication.testkit.Seeds;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ class ExpirySimulationTest {
                 base.nodeFailures(),
                 base.latency(),
                 base.repairConfig(),
-                base.churn(),
+                base.churn().atLeast(ClusterVersion.V0_5),
                 base.fault());
     }
 
@@ -73,6 +74,9 @@ class ExpirySimulationTest {
             coverageEvents.addAll(clusters.getFirst().coverageEvents());
         }
         assertThat(violations).isEmpty();
+        if (!seeds.isStandard()) {
+            return;
+        }
         assertThat((long) checkCount).isGreaterThan(50 * seeds.count());
         assertThat((long) touchCount).isGreaterThan(seeds.count());
         assertThat(EnumSet.complementOf(EnumSet.copyOf(observedEvents)))

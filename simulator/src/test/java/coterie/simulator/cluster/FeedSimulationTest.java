@@ -54,6 +54,9 @@ class FeedSimulationTest {
             coverageEvents.addAll(clusters.getFirst().coverageEvents());
         }
         assertThat(violations).isEmpty();
+        if (!seeds.isStandard()) {
+            return;
+        }
         assertThat(feedEventCount).isGreaterThan(20 * seeds.count());
         assertThat(observedEvents)
                 .contains(

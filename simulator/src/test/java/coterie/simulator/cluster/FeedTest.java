@@ -18,7 +18,6 @@ import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.ProposalResult;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.strong.register.AcceptorRequest;
 import coterie.replication.strong.register.Condition;
@@ -693,8 +692,6 @@ class FeedTest {
         cluster.advanceMillis(6_000);
         catchUp(stillValid, 100);
         Node node = cluster.node(0);
-        Command upgrade = new Command.Upgrade(ClusterVersion.V0_4, node.adoptedEpoch());
-        cluster.sendAndAwait(listener -> node.propose(upgrade, TIMEOUT_NANOS, listener::accept));
         for (long millis : List.of(60_000L, 60_000L, 90_000L)) {
             Command extendRetention =
                     new Command.SetBucket(

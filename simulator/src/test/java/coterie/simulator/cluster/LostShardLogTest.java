@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.storage.testkit.SimulatedDisk;
 import java.util.ArrayList;
@@ -27,7 +26,6 @@ class LostShardLogTest {
     private final List<SimulatedDisk> oldDisks;
 
     LostShardLogTest() {
-        commit(new Command.Upgrade(ClusterVersion.V0_6, cluster.node(0).topology().epoch()));
         oldDisks = machine.disks().copyAll();
         // A new epoch is written to every shard.
         commit(new Command.BeginEpoch());

@@ -48,6 +48,9 @@ class MapSimulationTest {
             coverageEvents.addAll(clusters.getFirst().coverageEvents());
         }
         assertThat(violations).isEmpty();
+        if (!seeds.isStandard()) {
+            return;
+        }
         assertThat(acknowledged).isGreaterThan(100 * seeds.count());
         assertThat(observedEvents)
                 .contains(Event.COUNTER_TOTALS_FOLDED, Event.REPLICA_TRANSFER_COMPLETED);

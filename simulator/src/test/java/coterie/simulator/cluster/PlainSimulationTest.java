@@ -26,8 +26,10 @@ class PlainSimulationTest {
             checkCount += workload.checkCount();
         }
         assertThat(violations).isEmpty();
-        // Half of the steps check a response, unless their request fails or is partial.
-        assertThat(checkCount).isGreaterThan(seeds.count() * PlainWorkload.STEPS * 45 / 100);
+        if (seeds.isStandard()) {
+            // Half of the steps check a response, unless their request fails or is partial.
+            assertThat(checkCount).isGreaterThan(seeds.count() * PlainWorkload.STEPS * 45 / 100);
+        }
     }
 
     @Test
@@ -48,6 +50,9 @@ class PlainSimulationTest {
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void plantedFaultIsDetected(Fault fault) {
         ExposingSeed.find(
-                "plain." + fault, 12, seed -> !new PlainWorkload(seed, fault).run().isEmpty());
+                "plain." + fault,
+                12,
+                seed -> !new PlainWorkload(seed, fault).run().isEmpty(),
+                seed -> assertThat(new PlainWorkload(seed, Fault.NONE).run()).isEmpty());
     }
 }

@@ -139,33 +139,35 @@ class PlantedFaultTest {
     @MethodSource("faultCases")
     @Tag("ci")
     void plantedFaultViolatesItsRule(FaultCase faultCase) {
-        long exposing =
-                ExposingSeed.find(
-                        "cluster." + faultCase.fault() + "." + faultCase.rule(),
-                        MAX_SEEDS,
-                        seed ->
-                                Simulation.run(faultCase.scenario(seed, faultCase.fault()))
-                                        .violated(faultCase.rule()));
-
-        assertThat(Simulation.run(faultCase.scenario(exposing, PlantedFault.NONE)).violations())
-                .as("seed %d without %s", exposing, faultCase.fault())
-                .isEmpty();
+        ExposingSeed.find(
+                "cluster." + faultCase.fault() + "." + faultCase.rule(),
+                MAX_SEEDS,
+                seed ->
+                        Simulation.run(faultCase.scenario(seed, faultCase.fault()))
+                                .violated(faultCase.rule()),
+                seed ->
+                        assertThat(
+                                        Simulation.run(faultCase.scenario(seed, PlantedFault.NONE))
+                                                .violations())
+                                .isEmpty());
     }
 
     @Test
     @Tag("ci")
     void aDeleteWithTwoDotsIsDetected() {
-        var _ =
-                ExposingSeed.find(
-                        "cluster.COORDINATES_TWICE.delete",
-                        MAX_SEEDS,
-                        seed ->
-                                Simulation.run(
-                                                Scenario.of(
-                                                        seed, 0, 0, PlantedFault.COORDINATES_TWICE))
-                                        .violations()
-                                        .toString()
-                                        .contains("more tombstones than deletes"));
+        ExposingSeed.find(
+                "cluster.COORDINATES_TWICE.delete",
+                MAX_SEEDS,
+                seed ->
+                        Simulation.run(Scenario.of(seed, 0, 0, PlantedFault.COORDINATES_TWICE))
+                                .violations()
+                                .toString()
+                                .contains("more tombstones than deletes"),
+                seed ->
+                        assertThat(
+                                        Simulation.run(Scenario.of(seed, 0, 0, PlantedFault.NONE))
+                                                .violations())
+                                .isEmpty());
     }
 
     @Test

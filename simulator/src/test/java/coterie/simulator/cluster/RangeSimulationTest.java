@@ -2,9 +2,7 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Node;
 import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.Seeds;
 import coterie.ring.golden.ExposingSeed;
 import java.util.ArrayList;
@@ -36,6 +34,7 @@ class RangeSimulationTest {
                 base.repairConfig(),
                 new MembershipChurn(
                         true,
+                        false,
                         churn.ringChangeCount(),
                         churn.maxMembers(),
                         churn.pauseNanos(),
@@ -43,7 +42,8 @@ class RangeSimulationTest {
                         churn.leaseNanos(),
                         churn.maxDriftPpm(),
                         false,
-                        churn.logProtocol()),
+                        churn.logProtocol(),
+                        churn.versions().atLeast(ClusterVersion.V0_3)),
                 base.fault());
     }
 
@@ -59,7 +59,6 @@ class RangeSimulationTest {
                     script -> {
                         workloads.add(new StrongKeyWorkload(script.cluster(), RangeClient::key));
                         workloads.getFirst().start();
-                        upgradeEventually(script.cluster());
                         clients.add(
                                 new RangeClient(script.cluster(), workloads.getFirst().clients()));
                         clients.getFirst().readRepeatedly();
@@ -71,25 +70,9 @@ class RangeSimulationTest {
             entries += clients.removeFirst().entryCount();
         }
         assertThat(violations).isEmpty();
-        assertThat(entries).isGreaterThan(20 * seeds.count());
-    }
-
-    /** Replicas send runs of deleted keys only from version 0.4, so reads begin without them. */
-    private static void upgradeEventually(SimulatedCluster cluster) {
-        long intervalNanos = 1_000 * Scenario.MILLIS;
-        for (SimulatedProcess process : cluster.servingProcesses()) {
-            Node node = process.node();
-            if (node.metadata().supports(ClusterVersion.V0_4)) {
-                return;
-            }
-            if (node.metadata().supports(ClusterVersion.V0_3)) {
-                node.propose(
-                        new Command.Upgrade(ClusterVersion.V0_4, node.adoptedEpoch()),
-                        intervalNanos,
-                        _ -> {});
-            }
+        if (seeds.isStandard()) {
+            assertThat(entries).isGreaterThan(20 * seeds.count());
         }
-        cluster.scheduler().after(intervalNanos, "an upgrade", () -> upgradeEventually(cluster));
     }
 
     private static QueueWorkload runQueue(long seed, boolean ignoresIntents) {
@@ -100,7 +83,6 @@ class RangeSimulationTest {
                 script -> {
                     workloads.add(new QueueWorkload(script.cluster(), ignoresIntents));
                     workloads.getFirst().start();
-                    upgradeEventually(script.cluster());
                     script.after(25_000, () -> {});
                 });
         return workloads.getFirst();
@@ -113,7 +95,9 @@ class RangeSimulationTest {
             assertThat(workload.violations()).as("seed %d", seed).isEmpty();
             longestRun = Math.max(longestRun, workload.longestRun());
         }
-        assertThat(longestRun).isGreaterThan(4);
+        if (seeds.isStandard()) {
+            assertThat(longestRun).isGreaterThan(4);
+        }
     }
 
     @Test
@@ -126,7 +110,10 @@ class RangeSimulationTest {
     @Tag("ci")
     void skippingAKeyWithAnIntentIsDetected() {
         ExposingSeed.find(
-                "range.SKIPS_INTENT", 20, seed -> !runQueue(seed, true).violations().isEmpty());
+                "range.SKIPS_INTENT",
+                20,
+                seed -> !runQueue(seed, true).violations().isEmpty(),
+                seed -> assertThat(runQueue(seed, false).violations()).isEmpty());
     }
 
     @Test

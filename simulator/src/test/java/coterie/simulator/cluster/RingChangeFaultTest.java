@@ -204,14 +204,10 @@ class RingChangeFaultTest {
     @ParameterizedTest
     @MethodSource("faultCases")
     void plantedFaultViolatesItsRule(FaultCase faultCase) {
-        long exposing =
-                ExposingSeed.find(
-                        "ring-change." + faultCase.fault() + "." + faultCase.rule(),
-                        SEEDS,
-                        seed -> faultCase.run(seed, faultCase.fault()).violated(faultCase.rule()));
-
-        assertThat(faultCase.run(exposing, PlantedFault.NONE).violations())
-                .as("seed %d without %s", exposing, faultCase.fault())
-                .isEmpty();
+        ExposingSeed.find(
+                "ring-change." + faultCase.fault() + "." + faultCase.rule(),
+                SEEDS,
+                seed -> faultCase.run(seed, faultCase.fault()).violated(faultCase.rule()),
+                seed -> assertThat(faultCase.run(seed, PlantedFault.NONE).violations()).isEmpty());
     }
 }

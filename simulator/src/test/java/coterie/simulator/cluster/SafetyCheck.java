@@ -18,7 +18,6 @@ import coterie.replication.api.StrongStatus;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.ClockStatus;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.safety.ClusterSafety;
 import coterie.replication.safety.MemberSafety;
@@ -26,7 +25,6 @@ import coterie.replication.safety.Verdict;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.replication.strong.register.Condition;
-import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.PendingRepair;
@@ -94,8 +92,6 @@ final class SafetyCheck extends TwoRegions {
         // The first write registers the disks.
         writeStrong(home.getFirst(), "first");
         awaitSafe();
-        Epoch epoch = node(home.getFirst()).topology().epoch();
-        propose(home.getFirst(), new Command.Upgrade(ClusterVersion.V0_5, epoch));
     }
 
     private void propose(Machine machine, Command command) {

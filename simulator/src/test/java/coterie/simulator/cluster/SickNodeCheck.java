@@ -19,7 +19,6 @@ import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.simulator.cluster.SteadyLoad.Request;
 import coterie.simulator.cluster.SteadyLoad.Sample;
-import coterie.simulator.consensus.LogProtocol;
 import coterie.storage.testkit.SimulatedDevice;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
@@ -121,7 +120,6 @@ final class SickNodeCheck implements Interceptor {
     /** Nodes with the default lease and voters, and no faults of their own. */
     static Scenario scenario(long seed, int nodes, LatencyModel latency, PlantedFault fault) {
         Scenario base = Scenario.forTranscript(nodes, true);
-        RingSettings ring = RingSettings.DEFAULT;
         return new Scenario(
                 seed,
                 base.ring(),
@@ -136,16 +134,7 @@ final class SickNodeCheck implements Interceptor {
                 base.nodeFailures(),
                 latency,
                 base.repairConfig(),
-                new MembershipChurn(
-                        true,
-                        0,
-                        0,
-                        1,
-                        ring.voters(),
-                        ring.leaseNanos(),
-                        0,
-                        false,
-                        LogProtocol.PAXOS),
+                MembershipChurn.onDemand(RingSettings.DEFAULT, 0),
                 fault);
     }
 

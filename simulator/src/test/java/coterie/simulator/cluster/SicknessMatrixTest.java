@@ -81,6 +81,7 @@ class SicknessMatrixTest {
                                 .run())
                 .anyMatch(miss -> miss.contains("has two dots"))
                 .anyMatch(miss -> miss.contains("is applied despite its response"));
+        run(1, 4, Sickness.SLOW);
     }
 
     @ParameterizedTest

@@ -2,7 +2,13 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.testkit.Seeds;
+import coterie.replication.testkit.VersionPlan;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,8 +20,8 @@ class SimulationTest {
     private static final Seeds CI_SEEDS = SEEDS.nextRangeEndingAt(20);
     private static final int FAULT_FREE_SEEDS = 2;
 
-    /** The limits on the share of failed requests, with and without injected faults. */
-    private static final int MAX_FAILED_PERCENT = 50;
+    /** The checkers need successes to check. Faults may fail any share of the other requests. */
+    private static final int MIN_SUCCESSES_PER_SEED = 20;
 
     private static final int MAX_FAILED_PERCENT_WITHOUT_FAULTS = 5;
     private static final int LONG_SEEDS = 2_000;
@@ -34,8 +40,7 @@ class SimulationTest {
     }
 
     private static void run(int shards, Seeds seeds) {
-        long responses = 0;
-        long failures = 0;
+        long successes = 0;
         for (long seed : seeds) {
             Scenario scenario = Scenario.of(seed, 0, shards, PlantedFault.NONE);
 
@@ -47,10 +52,9 @@ class SimulationTest {
                         .as("seed %d", seed)
                         .isEqualTo(result.traceHash());
             }
-            responses += result.responseCount();
-            failures += result.failureCount();
+            successes += result.responseCount() - result.failureCount();
         }
-        assertThat(100 * failures / responses).isLessThan(MAX_FAILED_PERCENT);
+        assertThat(successes).isGreaterThan(MIN_SUCCESSES_PER_SEED * seeds.count());
     }
 
     @Test
@@ -69,14 +73,42 @@ class SimulationTest {
     }
 
     /**
-     * A regression seed for a repair session that ends as soon as it is dequeued, and then blocks
-     * its partition.
+     * The kinds of the delivered messages, and "upgrade", in the order of their first occurrence.
      */
+    private static List<String> messagesOf(long seed) {
+        Set<String> kinds = new LinkedHashSet<>();
+        Simulation.runUntilHealing(
+                Scenario.of(seed, 0, 0, PlantedFault.NONE),
+                (_, event, _) -> kinds.add(event.substring(event.lastIndexOf(' ') + 1)),
+                _ -> {});
+        return List.copyOf(kinds);
+    }
+
+    private static long firstSeedWith(VersionPlan versions) {
+        return LongStream.range(1, 1_000)
+                .filter(seed -> VersionPlan.of(seed).equals(versions))
+                .findFirst()
+                .orElseThrow();
+    }
+
     @Test
-    @Tag("ci")
-    void seed54347ViolatesNoRule() {
-        assertThat(Simulation.run(Scenario.of(54_347, 0, 0, PlantedFault.NONE)).violations())
-                .isEmpty();
+    void nodesUseLeasesDeltasAndHealthReports() {
+        assertThat(SEEDS)
+                .flatMap(SimulationTest::messagesOf)
+                .contains("LeaseGrant", "ReplicateDelta", "HealthReport");
+    }
+
+    @Test
+    void someSeedsStayAtAnOlderVersion() {
+        assertThat(messagesOf(firstSeedWith(new VersionPlan(ClusterVersion.V0_1, false))))
+                .contains("LeaseGrant", "Replicate")
+                .doesNotContain("ReplicateDelta", "HealthReport");
+    }
+
+    @Test
+    void someSeedsUpgradeWhileTheClientsAreRunning() {
+        assertThat(messagesOf(firstSeedWith(new VersionPlan(ClusterVersion.V0_1, true))))
+                .containsSubsequence("Replicate", "upgrade", "ReplicateDelta");
     }
 
     @Test

@@ -110,6 +110,7 @@ final class StrongKeyWorkload {
         if (machine.disks().disk(machine.disks().shardOf(key)).corrupt(ShardTable.REGISTERS, row)) {
             cluster.scheduler().trace("corrupt", machine.id() + " " + key + " " + row.length);
             nodesWithDataLoss.add(machine.id());
+            cluster.recordCorruption(key);
         }
     }
 

@@ -48,8 +48,10 @@ class StrongKeysSimulationTest {
             losses += workload.hasAcceptedLoss() ? 1 : 0;
         }
         assertThat(violations).isEmpty();
-        assertThat(responses).isGreaterThan(50 * (seeds.count() - 1));
-        assertThat(committed).isGreaterThan(5 * (seeds.count() - 1));
+        if (seeds.isStandard()) {
+            assertThat(responses).isGreaterThan(50 * (seeds.count() - 1));
+            assertThat(committed).isGreaterThan(5 * (seeds.count() - 1));
+        }
         // A history is checked only up to an accepted loss, which about one run in ten needs.
         // The limit is an eighth plus three standard deviations, so that it suits any seeds.
         assertThat(losses)

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
 import coterie.consensus.member.LogNode;
+import coterie.consensus.member.MemberMessage;
 import coterie.storage.testkit.VirtualTime;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -88,6 +91,36 @@ class ConsensusBootstrapTest {
 
         cluster.host(1).start();
         advanceMillis(6_000);
+
+        assertThat(checker.violations()).isEmpty();
+        assertThat(cluster.hosts()).allMatch(ConsensusBootstrapTest::canVote);
+    }
+
+    @Test
+    void memberThatEnrolsLateIsAdmittedWithTheOthers() {
+        ConsensusCluster cluster = newCluster(3, ConsensusFault.NONE);
+        // n3 asks first. It confirms the other two, but their confirmations are lost.
+        List<Long> askers = new ArrayList<>();
+        cluster.setDropFilter(message -> {
+            if (message instanceof MemberMessage.Enrol request) {
+                askers.add(request.incarnation());
+            }
+            return message instanceof MemberMessage.Enrolled reply
+                    && reply.incarnation() == askers.getFirst();
+        });
+        cluster.host(3).start();
+        advanceMillis(1_000);
+        cluster.hosts().forEach(ConsensusHost::start);
+        for (int millis = 0;
+                millis < 4_000 && cluster.host(1).node().voters().isBootstrapping();
+                millis++) {
+            advanceMillis(1);
+        }
+
+        cluster.host(2).crash();
+        cluster.host(2).wipe();
+        cluster.host(2).start();
+        advanceMillis(10_000);
 
         assertThat(checker.violations()).isEmpty();
         assertThat(cluster.hosts()).allMatch(ConsensusBootstrapTest::canVote);

@@ -104,19 +104,17 @@ class ConsensusFaultTest {
     @MethodSource("faultCases")
     @Tag("ci")
     void plantedFaultViolatesItsRule(FaultCase faultCase) {
-        long exposing =
-                ExposingSeed.find(
-                        "consensus." + faultCase.fault(),
-                        SEEDS,
-                        seed ->
-                                faultCase
-                                        .run(seed, faultCase.fault())
-                                        .violatedRules()
-                                        .contains(faultCase.rule()));
-
-        assertThat(faultCase.run(exposing, ConsensusFault.NONE).violations())
-                .as("seed %d without the fault", exposing)
-                .isEmpty();
+        ExposingSeed.find(
+                "consensus." + faultCase.fault(),
+                SEEDS,
+                seed ->
+                        faultCase
+                                .run(seed, faultCase.fault())
+                                .violatedRules()
+                                .contains(faultCase.rule()),
+                seed ->
+                        assertThat(faultCase.run(seed, ConsensusFault.NONE).violations())
+                                .isEmpty());
     }
 
     @Test

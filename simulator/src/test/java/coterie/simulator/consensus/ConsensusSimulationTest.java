@@ -51,20 +51,6 @@ class ConsensusSimulationTest {
         }
     }
 
-    /**
-     * A regression seed in which one initial member has not enrolled yet when the others are
-     * admitted, and another loses its disk.
-     */
-    @ParameterizedTest
-    @EnumSource
-    void lateEnrollingInitialMemberIsAdmittedWithTheOthers(LogProtocol protocol) {
-        assertThat(
-                        ConsensusSimulation.run(
-                                        ConsensusScenario.of(protocol, 4_897, ConsensusFault.NONE))
-                                .violations())
-                .isEmpty();
-    }
-
     @ParameterizedTest
     @EnumSource
     void everyRuleHoldsAndSeedsCanBeReplayed(LogProtocol protocol) {

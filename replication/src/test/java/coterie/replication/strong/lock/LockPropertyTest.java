@@ -1,11 +1,11 @@
 package coterie.replication.strong.lock;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import coterie.ring.golden.ExposingSeed;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -36,9 +36,12 @@ class LockPropertyTest {
     @ParameterizedTest
     @EnumSource(LockFault.class)
     void everyInjectedFaultIsDetected(LockFault fault) {
-        assertThatThrownBy(() ->
-                        LongStream.range(0, 5_000)
-                                .forEach(seed -> new LockContentionSimulation(seed, fault).run()))
-                .isInstanceOf(AssertionError.class);
+        ExposingSeed.find(
+                "lock." + fault,
+                5_000,
+                seed ->
+                        catchThrowable(new LockContentionSimulation(seed, fault)::run)
+                                instanceof AssertionError,
+                seed -> new LockContentionSimulation(seed, null).run());
     }
 }

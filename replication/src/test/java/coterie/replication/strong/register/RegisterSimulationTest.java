@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.strong.register.Linearizability.ModelOperation;
 import coterie.replication.strong.register.RegisterFault.Profile;
 import coterie.replication.testkit.Seeds;
+import coterie.ring.golden.ExposingSeed;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,7 +40,9 @@ class RegisterSimulationTest {
                 responses += schedule.cluster.clients.responseCount();
             }
         }
-        assertThat(responses).as("requests with a response").isGreaterThan(8 * seeds.count());
+        if (seeds.isStandard()) {
+            assertThat(responses).as("requests with a response").isGreaterThan(8 * seeds.count());
+        }
     }
 
     @ParameterizedTest
@@ -71,22 +73,18 @@ class RegisterSimulationTest {
     @ParameterizedTest
     @EnumSource(value = RegisterFault.class, names = "DEPARTED_SOURCE", mode = Mode.EXCLUDE)
     void everyInjectedFaultIsDetected(RegisterFault fault) {
-        assertThat(isDetected(fault, fault.seed()))
-                .as("%s; update its seed if the schedule generator has changed", fault)
-                .isTrue();
-    }
-
-    @Tag("long")
-    @Tag("strong-keys")
-    @ParameterizedTest
-    @EnumSource(value = RegisterFault.class, names = "DEPARTED_SOURCE", mode = Mode.EXCLUDE)
-    void recordedSeedIsTheFirstThatDetectsEachFault(RegisterFault fault) {
-        assertThat(
-                        LongStream.range(0, MAX_SEEDS)
-                                .filter(seed -> isDetected(fault, seed))
-                                .findFirst())
-                .as("the first seed that detects %s should be %d", fault, fault.seed())
-                .hasValue(fault.seed());
+        ExposingSeed.find(
+                "register." + fault.name(),
+                MAX_SEEDS,
+                seed -> isDetected(fault, seed),
+                seed -> {
+                    for (boolean hasVolatilePromises : new boolean[] {false, true}) {
+                        RegisterSchedule schedule =
+                                new RegisterSchedule(seed, 3, fault.profile(), null);
+                        schedule.cluster.hasVolatilePromises = hasVolatilePromises;
+                        assertThat(schedule.run()).isEmpty();
+                    }
+                });
     }
 
     /**

@@ -31,7 +31,9 @@ class TransactionSimulationTest {
                     .isTrue();
             committed += simulation.history().committedCount();
         }
-        assertThat(committed).isGreaterThan(5 * seeds.count());
+        if (seeds.isStandard()) {
+            assertThat(committed).isGreaterThan(5 * seeds.count());
+        }
     }
 
     @Test
@@ -58,6 +60,9 @@ class TransactionSimulationTest {
         ExposingSeed.find(
                 "transaction." + fault,
                 2_000,
-                seed -> !new TransactionSimulation(seed, fault).run().isEmpty());
+                seed -> !new TransactionSimulation(seed, fault).run().isEmpty(),
+                seed ->
+                        assertThat(new TransactionSimulation(seed, TransactionFault.NONE).run())
+                                .isEmpty());
     }
 }
