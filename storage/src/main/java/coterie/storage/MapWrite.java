@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * @param readSiblings the result of the read that precedes some updates, or {@link Siblings#NONE}.
  *     The siblings are merged in, because merging only their context would remove every entry that
  *     this replica lacks
+ * @param readMarkers the {@linkplain Siblings#onlyExpiryMarkers markers} that a new expiry must
+ *     follow, or {@link Siblings#NONE}. If that needs their entries too, the result is a {@link
+ *     Change.VersionMismatch}
  * @param context the client's context, to which removals are limited, or null
  * @param writtenAtMillis the coordinator's clock
  * @param replicaCount the request's N
@@ -48,6 +51,7 @@ import org.jspecify.annotations.Nullable;
 public record MapWrite(
         MapUpdate update,
         Siblings readSiblings,
+        Siblings readMarkers,
         @Nullable CausalContext context,
         long writtenAtMillis,
         int replicaCount,
@@ -70,7 +74,7 @@ public record MapWrite(
      */
     static final int MAX_ENDED_MARKERS = 4;
 
-    /** Creates a write for a cluster whose clocks have not stepped. */
+    /** Creates a write that has read no markers, for a cluster whose clocks have not stepped. */
     public MapWrite(
             MapUpdate update,
             Siblings readSiblings,
@@ -82,6 +86,7 @@ public record MapWrite(
         this(
                 update,
                 readSiblings,
+                Siblings.NONE,
                 context,
                 writtenAtMillis,
                 replicaCount,
@@ -116,7 +121,13 @@ public record MapWrite(
 
     @Override
     public Change apply(RecordLookup current, DotSource dotSource) {
-        if (readSiblings.context().greatestCounterOf(dotSource.incarnation())
+        if (needsMissedEntries(current.siblings())) {
+            return Change.VersionMismatch.VERSION_MISMATCH;
+        }
+        if (readSiblings
+                        .context()
+                        .join(readMarkers.context())
+                        .greatestCounterOf(dotSource.incarnation())
                 > dotSource.lastCounter()) {
             dotSource.renewIncarnation();
         }
@@ -144,6 +155,20 @@ public record MapWrite(
                 return change;
             }
         }
+    }
+
+    /**
+     * A replica of a large, busy map is usually a few patches behind, and must not fetch it each
+     * time.
+     */
+    private boolean needsMissedEntries(Siblings local) {
+        if (local.context().covers(readMarkers.context())) {
+            return false;
+        }
+        MapExpiry own = MapExpiry.of(local.values()).at(nowMillis());
+        MapExpiry read = MapExpiry.of(readMarkers.values()).at(nowMillis());
+        return !local.isLargeMap()
+                || !own.canOverrule(read, nowMillis(), update.expiresAtMillis().orElseThrow());
     }
 
     /** One application of the update. */
@@ -267,7 +292,7 @@ public record MapWrite(
                 added.add(
                         expiry.nextMarker(
                                 dot,
-                                existing.context().withAllUpTo(dot),
+                                existing.context().join(readMarkers.context()).withAllUpTo(dot),
                                 nowMillis(),
                                 update.expiresAtMillis().getAsLong()));
             }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapView;
+import coterie.storage.version.PackedEntries;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The races, clock errors and limits for which {@link MapExpiryModelTest} predicts no result. */
@@ -89,9 +91,48 @@ class MapExpiryTest {
         MapUpdate update = adding(MapEntry.register("r", "1"), MapEntry.counter("n", "id", 1));
         a.apply(
                 new MapWrite(
-                        update, Siblings.NONE, null, LATER, 3, NOW_MILLIS, LATER, maxSingleIds));
+                        update,
+                        Siblings.NONE,
+                        Siblings.NONE,
+                        null,
+                        LATER,
+                        3,
+                        NOW_MILLIS,
+                        LATER,
+                        maxSingleIds));
 
         assertThat(a.siblings().visibleAt(SOON, false).values()).isEmpty();
+    }
+
+    /** Returns the result of an update at b, which has read only the markers of a. */
+    private Change updateAfterReadingMarkers(long expiresAtMillis) {
+        Siblings markers = a.siblings().merge(b.siblings()).onlyExpiryMarkers();
+        return b.apply(
+                new MapWrite(
+                        enabling("b").expiringAt(expiresAtMillis),
+                        Siblings.NONE,
+                        markers,
+                        null,
+                        b.wallMillis,
+                        3,
+                        b.clusterMillis,
+                        b.clusterMillis,
+                        256));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 9000, false", "0, 0, true", "5000, 9000, true"})
+    void missedRenewalOfALargeMapIsFetchedIfTheOldOrNewExpiryHasPassed(
+            long elapsedMillis, long ttlMillis, boolean isFetched) {
+        for (int i = 0; i < PackedEntries.MIN_ENTRIES; i++) {
+            a.update(enabling("f" + i).expiringAt(NOW_MILLIS + 5_000));
+        }
+        mergeAll(a, b);
+        a.update(enabling("a").expiringAt(Value.NEVER));
+        b.clusterMillis += elapsedMillis;
+
+        assertThat(updateAfterReadingMarkers(b.clusterMillis + ttlMillis))
+                .isInstanceOf(isFetched ? Change.VersionMismatch.class : Change.Store.class);
     }
 
     @Test
@@ -113,6 +154,7 @@ class MapExpiryTest {
         a.apply(
                 new MapWrite(
                         enabling("b").expiringAt(LATER),
+                        Siblings.NONE,
                         Siblings.NONE,
                         null,
                         LATER,

@@ -92,6 +92,12 @@ final class ReadOperation extends Operation<ReadOutcome>
         startIgnoringLoss();
     }
 
+    /** Like {@link #startBeforeWrite}, but the result has {@link Siblings#onlyExpiryMarkers}. */
+    void startForMarkers(BiConsumer<Siblings, Failure> onMissed) {
+        replies.keepOnlyMarkers();
+        startBeforeWrite(onMissed);
+    }
+
     /** Reads a lost key as absent, so that a write can replace it. */
     void startIgnoringLoss() {
         ignoresLoss = true;
@@ -125,6 +131,9 @@ final class ReadOperation extends Operation<ReadOutcome>
                     new ReadOperation(shard(), replica, retry, quorum, listener());
             restarted.onQuorumMissed = onQuorumMissed;
             restarted.ignoresLoss = ignoresLoss;
+            if (replies.keepsOnlyMarkers()) {
+                restarted.replies.keepOnlyMarkers();
+            }
             restarted.start();
         }
     }
@@ -192,7 +201,9 @@ final class ReadOperation extends Operation<ReadOutcome>
                 round.maxReplicaCount(),
                 round.quorum().required(),
                 !target.isPrimary(),
-                replies.knownDigest(request.key()));
+                replies.knownDigest(request.key()),
+                // The whole local record provides the digest for older nodes.
+                replies.keepsOnlyMarkers() && !target.node().equals(shard().self()));
     }
 
     private void scheduleHedge() {

@@ -24,6 +24,16 @@ final class ReadReplies {
     private Siblings merged = Siblings.NONE;
     private int replicaCount;
     private @Nullable ReplicatedRecord firstRecord;
+    private boolean keepsOnlyMarkers;
+
+    /** Reduces each reply to its expiry markers, because an older node sends its whole record. */
+    void keepOnlyMarkers() {
+        keepsOnlyMarkers = true;
+    }
+
+    boolean keepsOnlyMarkers() {
+        return keepsOnlyMarkers;
+    }
 
     /**
      * Merges a reply.
@@ -34,7 +44,9 @@ final class ReadReplies {
     void add(Target from, PeerReply.ReadReply reply) {
         ReplicatedRecord record =
                 reply.matchesDigest() ? Objects.requireNonNull(firstRecord) : reply.record();
-        merged = firstRecord == null ? record.siblings() : merged.merge(record.siblings());
+        Siblings siblings =
+                keepsOnlyMarkers ? record.siblings().onlyExpiryMarkers() : record.siblings();
+        merged = firstRecord == null ? siblings : merged.merge(siblings);
         firstRecord = firstRecord == null ? record : firstRecord;
         replicaCount = Math.max(replicaCount, record.replicaCount());
         contexts.put(from, record.siblings().context());

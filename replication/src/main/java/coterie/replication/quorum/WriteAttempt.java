@@ -25,6 +25,8 @@ import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
 import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -150,22 +152,28 @@ final class WriteAttempt {
                         || quorum.kind() == Quorum.Kind.SESSION)) {
             read();
         } else if (isUnread && update.expiresAtMillis().isPresent()) {
-            catchUp();
+            Consumer<Siblings> next = markers -> ifStillPrimary(() -> writeMap(update, markers));
+            newMajorityRead(next).startForMarkers(unlessMajorityIsNeeded(next));
         } else {
-            MapWrite write =
-                    new MapWrite(
-                            update,
-                            Objects.requireNonNullElse(readSiblings, Siblings.NONE),
-                            request.context(),
-                            shard.environment().wallMillis(),
-                            quorum.maxReplicaCount(),
-                            shard.clusterClock().millis(),
-                            shard.clusterClock().upperBoundMillis(),
-                            shard.rings().metadata().supports(ClusterVersion.V0_4)
-                                    ? MapUpdate.MAX_ENTRIES
-                                    : MapWrite.NO_BLOCKS);
-            newOperation().start(write, write.readSiblings());
+            writeMap(update, Siblings.NONE);
         }
+    }
+
+    private void writeMap(MapUpdate update, Siblings readMarkers) {
+        MapWrite write =
+                new MapWrite(
+                        update,
+                        Objects.requireNonNullElse(readSiblings, Siblings.NONE),
+                        readMarkers,
+                        request.context(),
+                        shard.environment().wallMillis(),
+                        quorum.maxReplicaCount(),
+                        shard.clusterClock().millis(),
+                        shard.clusterClock().upperBoundMillis(),
+                        shard.rings().metadata().supports(ClusterVersion.V0_4)
+                                ? MapUpdate.MAX_ENTRIES
+                                : MapWrite.NO_BLOCKS);
+        newOperation().onMismatch(this::catchUp).start(write, write.readSiblings());
     }
 
     /** Replaces the key's values. A map needs cluster time for its expiry and its request ids. */
@@ -211,39 +219,53 @@ final class WriteAttempt {
         coordinator.read(
                 request.precedingRead(request.context(), quorum, remainingNanos()),
                 readQuorum(null),
-                this::onRead);
+                onSuccess(this::restartWith));
     }
 
-    /** Reads a majority. A write that needs no majority itself continues with fewer replies. */
     private void catchUp() {
-        boolean needsMajority = quorum.resolve(memberCount()).isStrictMajority();
-        long timeoutNanos =
-                needsMajority ? remainingNanos() : PeerMonitor.fallbackDelayNanos(remainingNanos());
-        coordinator
-                .newRead(
-                        request.precedingRead(null, quorum, timeoutNanos),
-                        readQuorum(ReplicaCount.Symbolic.QUORUM),
-                        this::onRead)
-                .startBeforeWrite((siblings, failure) -> {
-                    if (needsMajority) {
-                        listener.onEnded(failure);
-                    } else {
-                        restartWith(siblings);
-                    }
-                });
+        newMajorityRead(this::restartWith)
+                .startBeforeWrite(unlessMajorityIsNeeded(this::restartWith));
     }
 
-    private void onRead(ReadOutcome outcome) {
-        switch (outcome) {
-            case ReadOutcome.Read read -> restartWith(read.siblings());
-            case Failure failure -> listener.onEnded(failure);
-        }
+    private ReadOperation newMajorityRead(Consumer<Siblings> next) {
+        long timeoutNanos =
+                needsMajority()
+                        ? remainingNanos()
+                        : PeerMonitor.fallbackDelayNanos(remainingNanos());
+        return coordinator.newRead(
+                request.precedingRead(null, quorum, timeoutNanos),
+                readQuorum(ReplicaCount.Symbolic.QUORUM),
+                onSuccess(next));
+    }
+
+    /** A write that needs no majority itself continues with fewer replies. */
+    private BiConsumer<Siblings, Failure> unlessMajorityIsNeeded(Consumer<Siblings> next) {
+        return needsMajority()
+                ? (_, failure) -> listener.onEnded(failure)
+                : (siblings, _) -> next.accept(siblings);
+    }
+
+    private boolean needsMajority() {
+        return quorum.resolve(memberCount()).isStrictMajority();
+    }
+
+    private Consumer<ReadOutcome> onSuccess(Consumer<Siblings> next) {
+        return outcome -> {
+            switch (outcome) {
+                case ReadOutcome.Read read -> next.accept(read.siblings());
+                case Failure failure -> listener.onEnded(failure);
+            }
+        };
     }
 
     private void restartWith(Siblings siblings) {
         readSiblings = siblings;
+        ifStillPrimary(this::start);
+    }
+
+    private void ifStillPrimary(Runnable next) {
         if (coordinator.isPrimary(request.key(), quorum)) {
-            start();
+            next.run();
         } else {
             listener.onEnded(new Failure.NotReady("the ring has changed"));
         }

@@ -66,6 +66,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     /** Set once the write is withdrawn. The storage writer's thread reads it. */
     private volatile @Nullable Runnable onDropped;
 
+    private @Nullable Runnable onMismatch;
     private long sentNanos;
     private boolean hasPeerAcknowledged;
 
@@ -112,6 +113,12 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                                 shard().engine().dropAbandonedUpdate(key());
                             });
         }
+        return this;
+    }
+
+    /** The task runs instead of the listener if the local record is too old for the write. */
+    WriteOperation onMismatch(Runnable task) {
+        onMismatch = task;
         return this;
     }
 
@@ -293,6 +300,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             return;
         }
         switch (outcome) {
+            case UpdateOutcome.Durable(Change.VersionMismatch _) -> {
+                endWithoutResult();
+                Objects.requireNonNull(onMismatch).run();
+            }
             case UpdateOutcome.Durable _ -> onLocalResult(ReplicaState.OK);
             case UpdateOutcome.Failed _ -> onLocalResult(ReplicaState.FAILED);
             case UpdateOutcome.InvalidWrite rejection ->

@@ -61,4 +61,13 @@ class ReadRepliesTest {
         assertThat(replies.merged()).isEqualTo(NEW);
         assertThat(replies.upToDatePrimaries(NEW)).containsExactly(A.node());
     }
+
+    @Test
+    void wholeRecordOfAnOlderNodeAgreesWithTheMarkersOfANewerOne() {
+        replies.keepOnlyMarkers();
+        add(A, NEW.onlyExpiryMarkers());
+        add(B, NEW);
+
+        assertThat(replies.merged()).isEqualTo(Siblings.of(NEW.context(), List.of()));
+    }
 }

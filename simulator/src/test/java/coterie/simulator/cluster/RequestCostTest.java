@@ -3,7 +3,12 @@ package coterie.simulator.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.Node;
+import coterie.replication.api.KeyWrite;
+import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.testkit.Frames;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
@@ -14,6 +19,9 @@ import coterie.ring.NodeId;
 import coterie.ring.golden.Golden;
 import coterie.simulator.cluster.SteadyLoad.Request;
 import coterie.simulator.cluster.SteadyLoad.Sample;
+import coterie.storage.map.MapEntry;
+import coterie.storage.map.MapUpdate;
+import coterie.storage.version.Content;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,16 +30,19 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Counts the messages and syncs of each type of request in a healthy cluster, with N = 3 and R = W
- * = 2. A call is a request to another node, and its reply. Gossip, leases and sweeps do not count,
- * nor do the position reports that share a packet with a reply.
+ * Counts the messages, bytes and syncs of each type of request in a healthy cluster, with N = 3 and
+ * R = W = 2. A call is a request to another node, and its reply. Gossip, leases and sweeps do not
+ * count, nor do the position reports that share a packet with a reply.
  */
 class RequestCostTest implements Interceptor {
 
@@ -41,8 +52,12 @@ class RequestCostTest implements Interceptor {
     /** Enough for a request and its late replies. */
     private static final long SETTLE_MILLIS = 50;
 
+    /** The allowance for everything but values: headers, keys, contexts and dots. */
+    private static final int OVERHEAD_BYTES = 2_000;
+
     private final List<String> calls = new ArrayList<>();
     private int replies;
+    private long bytes;
     private int keyCount;
     private SimulatedCluster cluster;
     private SteadyLoad load;
@@ -63,17 +78,22 @@ class RequestCostTest implements Interceptor {
             calls.add(message.getClass().getSimpleName());
         } else if (message instanceof PeerReply) {
             replies++;
+        } else {
+            return message;
         }
+        bytes += Frames.encode(message).length;
         return message;
     }
 
     private void start(int nodes) {
+        start(nodes, LatencyModel.STEADY);
+    }
+
+    private void start(int nodes, LatencyModel latency) {
         SplittableRandom random = new SplittableRandom(1);
         cluster =
                 SickNodeCheck.startCluster(
-                        SickNodeCheck.scenario(1, nodes, LatencyModel.STEADY, PlantedFault.NONE),
-                        random,
-                        this);
+                        SickNodeCheck.scenario(1, nodes, latency, PlantedFault.NONE), random, this);
         load = new SteadyLoad(cluster, random, cluster::processes);
         load.initializeStrongKeys();
         // The first sweep of each partition syncs too.
@@ -102,6 +122,7 @@ class RequestCostTest implements Interceptor {
     private long measure(List<Request> requests) {
         calls.clear();
         replies = 0;
+        bytes = 0;
         long syncsBefore = syncs();
         List<Sample> samples = new ArrayList<>();
         for (Request request : requests) {
@@ -229,5 +250,96 @@ class RequestCostTest implements Interceptor {
 
         assertThat(calls).filteredOn("ForwardWrite"::equals).hasSize(10);
         assertThat(calls).filteredOn("Probe"::equals).hasSizeLessThanOrEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, 100_000})
+    void aValueIsSentOnlyToTheReplicasThatLackIt(int size) {
+        start(N);
+        byte[] incompressible = new byte[size];
+        new SplittableRandom(1).nextBytes(incompressible);
+        KeyWrite store = new KeyWrite.Store(new Content("a/b", incompressible));
+
+        for (SteadyLoad.Type next :
+                List.of(
+                        SteadyLoad.Type.GET,
+                        SteadyLoad.Type.PUT,
+                        SteadyLoad.Type.OVERWRITE,
+                        SteadyLoad.Type.DELETE)) {
+            Request request = prepare(SteadyLoad.Type.PUT, Quorum.Kind.SLOPPY, 0);
+            long copies = (N - 1L) * size;
+            assertThat(bytesPerWrite(request.key(), 1, 1, _ -> store))
+                    .isBetween(copies, copies + OVERHEAD_BYTES);
+
+            var _ = measure(List.of(request.withType(next)));
+            assertThat(bytes).as("the following %s", next).isLessThan(OVERHEAD_BYTES);
+        }
+    }
+
+    /** With several callers, the replicas are hardly ever equal. */
+    @ParameterizedTest
+    @CsvSource({"3, 1, false", "3, 6, true", "500, 6, false", "500, 1, true", "500, 6, true"})
+    void theBytesOfAnIncrementDoNotGrowWithTheMap(int elements, int callers, boolean expires) {
+        start(N, LatencyModel.VARIED);
+        Key key = Key.of(SteadyLoad.BUCKET, "map".getBytes(UTF_8));
+        List<MapEntry> set =
+                IntStream.range(0, elements)
+                        .mapToObj(i -> MapEntry.element("s", "element-" + i))
+                        .toList();
+        List<MapEntry> increment = List.of(MapEntry.counter("n", "", 1));
+        assertThat(bytesPerWrite(key, 1, 1, node -> update(node, set, expires)))
+                .isGreaterThan(20L * elements);
+
+        assertThat(bytesPerWrite(key, callers, 10, node -> update(node, increment, expires)))
+                .isLessThan(OVERHEAD_BYTES);
+    }
+
+    private static KeyWrite update(Node node, List<MapEntry> added, boolean expires) {
+        MapUpdate update = new MapUpdate(added, List.of(), List.of(), 1 << 20);
+        return new KeyWrite.UpdateMap(
+                expires ? update.expiringAt(node.clusterMillis() + 3_600_000) : update);
+    }
+
+    /** Each caller sends one write after another, through a node of its own if there are enough. */
+    private long bytesPerWrite(
+            Key key, int callers, int writesEach, Function<Node, KeyWrite> action) {
+        bytes = 0;
+        List<WriteOutcome> outcomes = new ArrayList<>();
+        for (int caller = 0; caller < callers; caller++) {
+            write(cluster.processes().get(caller % N).node(), key, action, writesEach, outcomes);
+        }
+        cluster.scheduler().time().advanceNanos(SteadyLoad.TIMEOUT_NANOS);
+        assertThat(outcomes)
+                .hasSize(callers * writesEach)
+                .hasOnlyElementsOfType(WriteOutcome.Written.class);
+        return bytes / outcomes.size();
+    }
+
+    private static void write(
+            Node node,
+            Key key,
+            Function<Node, KeyWrite> action,
+            int count,
+            List<WriteOutcome> outcomes) {
+        PutRequest put =
+                new PutRequest(
+                        key,
+                        action.apply(node),
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        SteadyLoad.TIMEOUT_NANOS,
+                        null);
+        node.ordinaryKeys()
+                .put(
+                        put,
+                        outcome -> {
+                            outcomes.add(outcome);
+                            if (count > 1) {
+                                write(node, key, action, count - 1, outcomes);
+                            }
+                        });
     }
 }

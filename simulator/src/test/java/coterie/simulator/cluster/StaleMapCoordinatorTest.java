@@ -25,8 +25,12 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The expiry of a map that is updated through a replica that has missed acknowledged writes. */
+@ParameterizedClass
+@ValueSource(ints = {0, 100})
 class StaleMapCoordinatorTest {
 
     private static final int STALE = 2;
@@ -35,9 +39,22 @@ class StaleMapCoordinatorTest {
     private final long soon = cluster.node(0).clusterMillis() + 60_000;
     private final long later = soon + 60_000;
 
-    private static MapUpdate enabling(String... flags) {
+    /** Every update also adds these elements, so that each rule is tested with a large map too. */
+    private final List<MapEntry> elements;
+
+    StaleMapCoordinatorTest(int elementCount) {
+        elements =
+                IntStream.range(0, elementCount)
+                        .mapToObj(i -> MapEntry.element("s", "e" + i))
+                        .toList();
+    }
+
+    private MapUpdate enabling(String flag) {
         return new MapUpdate(
-                Stream.of(flags).map(MapEntry::flag).toList(), List.of(), List.of(), 1 << 20);
+                Stream.concat(elements.stream(), Stream.of(MapEntry.flag(flag))).toList(),
+                List.of(),
+                List.of(),
+                1 << 20);
     }
 
     private void update(int node, MapUpdate update, int w) {
@@ -98,15 +115,42 @@ class StaleMapCoordinatorTest {
     }
 
     @Test
-    void aTimeToLiveFollowsAMissedRemovalOfALargeMapsExpiry() {
-        String[] flags = IntStream.range(0, 100).mapToObj(i -> "f" + i).toArray(String[]::new);
-        update(0, enabling(flags).expiringAt(later), 3);
+    void aTimeToLiveFollowsAMissedRemovalOfTheExpiry() {
+        update(0, enabling("old").expiringAt(later), 3);
         beginMissingWrites();
-        update(0, enabling("f0").expiringAt(Value.NEVER), 2);
+        update(0, enabling("a").expiringAt(Value.NEVER), 2);
+        // Only the new marker's scope can make an entry from a fast clock expire.
+        cluster.machines.getFirst().setClockSkewMillis(3_600_000);
+        update(0, enabling("fast"), 2);
+        cluster.machines.getFirst().setClockSkewMillis(0);
+        update(STALE, enabling("b").expiringAt(soon), 2);
 
-        update(STALE, enabling("f1").expiringAt(soon), 2);
+        assertMap(soon, "old", "a", "fast", "b");
+        assertThat(cluster.storedSiblings(0).visibleAt(soon, false).values()).isEmpty();
+    }
 
-        assertMap(soon, flags);
+    @Test
+    void onlyASmallMapIsFetchedForAMissedRenewal() {
+        update(0, enabling("old").expiringAt(soon), 3);
+        beginMissingWrites();
+        update(0, enabling("a").expiringAt(soon + 1), 2);
+        update(STALE, enabling("b").expiringAt(later), 2);
+
+        assertMap(later, "old", "a", "b");
+        assertThat(MapView.of(cluster.storedSiblings(STALE)).flags().contains("a"))
+                .isEqualTo(elements.isEmpty());
+    }
+
+    @Test
+    void aRenewalFollowsAMissedDeleteAndTheNextMap() {
+        update(0, enabling("old").expiringAt(later), 3);
+        beginMissingWrites();
+        cluster.put(0, Tombstone.TOMBSTONE, null, 2);
+        update(0, enabling("a").expiringAt(later), 2);
+        update(STALE, enabling("b").expiringAt(soon), 2);
+
+        assertMap(soon, "a", "b");
+        assertThat(MapView.of(cluster.storedSiblings(STALE)).flags()).containsOnly("a", "b");
     }
 
     @Test

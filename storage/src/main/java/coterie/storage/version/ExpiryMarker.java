@@ -14,7 +14,7 @@ import java.util.List;
  * @param sinceMillis when the map's generation began
  * @param expiresAtMillis the expiry, or {@link Value#NEVER} if it was removed
  * @param origin the marker that set this expiry: this one, unless 0.5.0 only repeated it
- * @param scope what the coordinator had seen, including the update
+ * @param scope what the coordinator had stored or read, including the update
  */
 record ExpiryMarker(
         Sibling sibling, long sinceMillis, long expiresAtMillis, Dot origin, CausalContext scope) {
@@ -89,7 +89,10 @@ record ExpiryMarker(
         return Math.max(expiresAtMillis, sibling.writtenAtMillis() + 1);
     }
 
-    /** A marker in which 0.5.0 only repeated an expiry must not undo a concurrent change. */
+    /**
+     * A marker yields to a shorter one that follows its origin. They meet if the shorter one's
+     * coordinator had only read this marker, or if 0.5.0 repeated an expiry concurrently.
+     */
     ExpiryMarker shortenedBy(ExpiryMarker other) {
         return other.expiresAtMillis < expiresAtMillis
                         && sibling.writtenAtMillis() < other.endMillis()

@@ -48,14 +48,7 @@ public final class MapExpiry {
         if (!hasMarkers(siblings)) {
             return NONE;
         }
-        List<ExpiryMarker> stored =
-                (siblings instanceof PackedEntries packed
-                                ? packed.select(hash -> hash == EntryLayout.EXPIRY_MARKER_HASH)
-                                : siblings)
-                        .stream()
-                                .filter(sibling -> sibling.value().isExpiryMarker())
-                                .map(ExpiryMarker::decode)
-                                .toList();
+        List<ExpiryMarker> stored = markersOf(siblings).stream().map(ExpiryMarker::decode).toList();
         List<ExpiryMarker> markers = new ArrayList<>();
         for (ExpiryMarker marker : stored) {
             ExpiryMarker shortest = marker;
@@ -66,6 +59,14 @@ public final class MapExpiry {
         }
         markers.sort(Comparator.comparingLong(ExpiryMarker::endMillis).reversed());
         return new MapExpiry(markers, ExpiryMarker::isSealed);
+    }
+
+    static List<Sibling> markersOf(List<Sibling> siblings) {
+        List<Sibling> candidates =
+                siblings instanceof PackedEntries packed
+                        ? packed.select(hash -> hash == EntryLayout.EXPIRY_MARKER_HASH)
+                        : siblings;
+        return candidates.stream().filter(sibling -> sibling.value().isExpiryMarker()).toList();
     }
 
     public static boolean hasMarkers(List<Sibling> siblings) {
@@ -166,9 +167,22 @@ public final class MapExpiry {
     }
 
     /**
+     * Whether a new marker can take precedence over another replica's markers without replacing
+     * them. They must be of the current generation, and written before the new expiry. See {@link
+     * ExpiryMarker#shortenedBy}.
+     */
+    public boolean canOverrule(MapExpiry other, long nowMillis, long expiryMillis) {
+        return !live.isEmpty()
+                && !other.live.isEmpty()
+                && sinceMillis(nowMillis) == other.sinceMillis(nowMillis)
+                && other.liveMarkers().stream()
+                        .allMatch(marker -> marker.writtenAtMillis() < expiryMillis);
+    }
+
+    /**
      * The marker that replaces the {@link #liveMarkers}.
      *
-     * @param context the map's context after the update
+     * @param context covers the update, and all changes that it follows
      */
     public Sibling nextMarker(Dot dot, CausalContext context, long nowMillis, long expiryMillis) {
         long sinceMillis = sinceMillis(nowMillis);

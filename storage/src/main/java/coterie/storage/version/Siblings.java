@@ -334,6 +334,14 @@ public final class Siblings {
                                 .toList());
     }
 
+    /**
+     * The context and a map's expiry markers. The result must never be stored, and may be merged
+     * only with other such results.
+     */
+    public Siblings onlyExpiryMarkers() {
+        return new Siblings(context, MapExpiry.markersOf(values));
+    }
+
     /** Keeps the context, so the result may be stored only with a new dot. */
     public Siblings withoutEndedGenerations(MapExpiry expiry) {
         return expiry.hasEndedGeneration()

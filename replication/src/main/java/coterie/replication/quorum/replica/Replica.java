@@ -96,7 +96,11 @@ public final class Replica {
                 new PeerReply.ReadReply(
                         request.id(),
                         shard.epoch(),
-                        new ReplicatedRecord(lookup.siblings(), replicaCount),
+                        new ReplicatedRecord(
+                                request.onlyMarkers()
+                                        ? lookup.siblings().onlyExpiryMarkers()
+                                        : lookup.siblings(),
+                                replicaCount),
                         verified,
                         false,
                         lookup.isLost() || isInLostRange(request, lookup));

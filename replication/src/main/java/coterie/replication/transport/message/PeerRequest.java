@@ -77,6 +77,7 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
      * @param withHints whether to include the hints that the receiver stores for other members
      * @param knownDigest the digest of a record that the sender already has, so that the reply can
      *     omit it; or null
+     * @param onlyMarkers whether the reply may omit all siblings but the expiry markers
      */
     record Read(
             long id,
@@ -85,16 +86,20 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
             int n,
             int r,
             boolean withHints,
-            @Nullable VersionDigest knownDigest)
+            @Nullable VersionDigest knownDigest,
+            boolean onlyMarkers)
             implements PeerRequest<PeerReply.ReadReply> {
 
         static final int KIND = 0x01;
         private static final int WITH_HINTS = 1;
         private static final int WITH_KNOWN_DIGEST = 2;
 
+        /** Older nodes ignore it. */
+        private static final int ONLY_MARKERS = 4;
+
         /** Creates a read whose reply always includes the record. */
         public Read(long id, Epoch epoch, Key key, int n, int r, boolean withHints) {
-            this(id, epoch, key, n, r, withHints, null);
+            this(id, epoch, key, n, r, withHints, null, false);
         }
 
         /**
@@ -136,7 +141,10 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
             MessageFields.putKey(out, key);
             out.u8(n);
             out.u8(r);
-            out.u8((withHints ? WITH_HINTS : 0) | (knownDigest != null ? WITH_KNOWN_DIGEST : 0));
+            out.u8(
+                    (withHints ? WITH_HINTS : 0)
+                            | (knownDigest != null ? WITH_KNOWN_DIGEST : 0)
+                            | (onlyMarkers ? ONLY_MARKERS : 0));
             if (knownDigest != null) {
                 MessageFields.putDigest(out, knownDigest);
             }
@@ -154,7 +162,8 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
                     n,
                     r,
                     (flags & WITH_HINTS) != 0,
-                    (flags & WITH_KNOWN_DIGEST) != 0 ? MessageFields.readDigest(in) : null);
+                    (flags & WITH_KNOWN_DIGEST) != 0 ? MessageFields.readDigest(in) : null,
+                    (flags & ONLY_MARKERS) != 0);
         }
     }
 

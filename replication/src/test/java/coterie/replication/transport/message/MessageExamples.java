@@ -177,7 +177,8 @@ final class MessageExamples {
                         random.nextBoolean(),
                         random.nextBoolean()
                                 ? null
-                                : new VersionDigest(random.nextLong(), random.nextLong()));
+                                : new VersionDigest(random.nextLong(), random.nextLong()),
+                        random.nextBoolean());
             }
             case 1 ->
                     new WriteRequest.Replicate(

@@ -103,6 +103,9 @@ class MessageLayoutTest {
                 new PeerRequest.Read(ID, EPOCH, KEY, 1, 1, true),
                 "01" + HEADER + KEY_BYTES + "01" + "01" + "01");
         assertLayout(
+                new PeerRequest.Read(ID, EPOCH, KEY, 3, 2, false, null, true),
+                "01" + HEADER + KEY_BYTES + "03" + "02" + "04");
+        assertLayout(
                 new WriteRequest.Replicate(
                         ID, EPOCH, KEY, new ReplicatedRecord(SIBLINGS, 3), null, 2_000),
                 "02" + HEADER + KEY_BYTES + "03" + "000007d0" + "00" + SIBLINGS_BYTES);
