@@ -21,6 +21,7 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.CommandResult;
+import coterie.replication.testkit.TestMetadata;
 import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -101,7 +102,12 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
         for (int i = 1; i <= members; i++) {
             ringMembers.add(Member.of(new NodeId("n" + i)));
         }
-        this.metadata = ClusterMetadata.initial(Ring.initial(ringMembers, 8));
+        this.metadata = TestMetadata.of(Ring.initial(ringMembers, 8));
+    }
+
+    /** Replaces the metadata with that of a new cluster at this version. */
+    public synchronized void startAt(ClusterVersion version) {
+        metadata = ClusterMetadata.initial(metadata.membership().ring()).upgradedTo(version);
     }
 
     public QuorumReceipt receipt(int required) {

@@ -30,6 +30,7 @@ import coterie.replication.strong.register.PartitionState;
 import coterie.replication.strong.register.PartitionState.ReplicaRole;
 import coterie.replication.strong.register.Register.VoteIntegrity;
 import coterie.replication.strong.register.Version;
+import coterie.replication.testkit.TestMetadata;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Member;
@@ -75,7 +76,7 @@ class BackupReaderTest {
                         .mapToObj(i -> Member.of(new NodeId("n" + i)))
                         .toList();
         ClusterMetadata cluster =
-                ClusterMetadata.initial(Ring.initial(members, TestRows.PARTITIONER.partitions()))
+                TestMetadata.of(Ring.initial(members, TestRows.PARTITIONER.partitions()))
                         .apply(new Command.SetStrongCopies(replicas))
                         .state();
         for (Member member : members.subList(0, registered)) {

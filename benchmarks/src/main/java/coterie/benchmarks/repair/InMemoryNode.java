@@ -1,11 +1,11 @@
 package coterie.benchmarks.repair;
 
 import coterie.replication.Node;
-import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.replication.shard.ShardDependencies;
 import coterie.replication.testkit.FakeEnvironment;
+import coterie.replication.testkit.TestMetadata;
 import coterie.replication.transport.message.Message;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
@@ -64,7 +64,7 @@ final class InMemoryNode {
         this.node =
                 new Node(
                         id,
-                        ClusterMetadata.initial(ring),
+                        TestMetadata.of(ring),
                         settings,
                         List.of(new ShardDependencies(environment, environment, engine, _ -> {})));
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.await.Await;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -93,6 +94,7 @@ class BackupRoutesTest {
 
     @Test
     void theRoleBackupWaitsForTheUpgrade() {
+        api.store.startAt(ClusterVersion.V0_4);
         RawClient.Response response = api.put("/v1/tokens/job", "{\"roles\":[\"backup\"]}");
 
         assertThat(response.status()).isEqualTo(503);

@@ -135,6 +135,7 @@ class BucketRoutesTest {
 
     @Test
     void patchChangesOnlyTheNamedPropertiesOnceTheUpgradeIsFinal() {
+        api.store.startAt(ClusterVersion.V0_4);
         assertThat(patch("{}").status()).isEqualTo(503);
         assertThat(api.put("/v1/buckets/b", "{\"overwrite\":true}").status()).isEqualTo(503);
         api.store.commit(new Command.Upgrade(ClusterVersion.V0_5, Epoch.FIRST));
@@ -157,7 +158,6 @@ class BucketRoutesTest {
 
     @Test
     void aPartialResponseCanBeSentBack() {
-        api.store.commit(new Command.Upgrade(ClusterVersion.V0_5, Epoch.FIRST));
         String response = patch("{'ttl':'1500ms','changes':'90d','overwrite':true}").text();
         String partial = response.replace("}", ",\"partial\":true}");
 

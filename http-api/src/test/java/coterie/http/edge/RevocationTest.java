@@ -9,8 +9,6 @@ import coterie.http.RawClient;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.membership.metadata.Grant;
-import coterie.replication.membership.metadata.LeaseMetadata;
-import coterie.ring.Epoch;
 import coterie.security.AccessTokens;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -46,8 +44,6 @@ class RevocationTest {
     }
 
     private void sendHeaders(AccessLoss loss, String request, String headers) {
-        // Setting the lease raises the cluster version to 0.3, which adds watches.
-        api.store.commit(new Command.SetLease(LeaseMetadata.DEFAULT.durationNanos(), Epoch.FIRST));
         if (loss == AccessLoss.TOKEN_REVOKED) {
             api.store.commit(ADD_APP);
         }

@@ -14,7 +14,6 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.membership.metadata.Grant;
-import coterie.replication.membership.metadata.LeaseMetadata;
 import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.replication.strong.register.Version;
 import coterie.ring.Epoch;
@@ -42,11 +41,6 @@ class ChangesRouteTest {
             "GET " + FEED + " HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n";
 
     @AutoClose private final ApiServer api = new ApiServer(3, new FakeStrongKeys());
-
-    private void upgradeCluster() {
-        // Setting the lease raises the cluster version to 0.3, which adds feeds.
-        api.store.commit(new Command.SetLease(LeaseMetadata.DEFAULT.durationNanos(), Epoch.FIRST));
-    }
 
     private static void assertProblem(
             RawClient.Response response, int status, String... expectedText) {
@@ -77,9 +71,10 @@ class ChangesRouteTest {
 
     @Test
     void invalidFeedRequestIsRejectedWithAllowedValues() {
+        api.store.startAt(ClusterVersion.V0_2);
         assertProblem(api.put("/v1/buckets/b", "{\"changes\":\"7d\"}"), 503, "upgrade.hold");
         assertProblem(api.request("GET", "/v1/kv/b/k?wait=1s"), 503, "upgrade.hold");
-        upgradeCluster();
+        api.store.startAt(ClusterVersion.V0_3);
         for (String changes : List.of("\"59m\"", "\"91d\"", "7", "true")) {
             assertProblem(
                     api.put("/v1/buckets/b", "{\"changes\":" + changes + "}"), 400, "1h to 90d");
@@ -171,7 +166,6 @@ class ChangesRouteTest {
     @ParameterizedTest
     @ValueSource(strings = {"/v1/kv/b/k", "/v1/strong/b/k"})
     void watchEndsOnChangeOrWhenItsWaitExpires(String key) throws InterruptedException {
-        upgradeCluster();
         String watch = "GET " + key + "?wait=50s HTTP/1.1\r\nHost: localhost\r\n";
         try (RawClient client = send(watch + "\r\n")) {
             Runnable signal = Await.next(api.feeds.watchListeners);
@@ -190,7 +184,6 @@ class ChangesRouteTest {
 
     @Test
     void watchesOfKeyWithSiblingsObeyWatcherLimitAndEndOnShutdown() throws InterruptedException {
-        upgradeCluster();
         api.put("/v1/kv/b/k", "v");
         api.put("/v1/kv/b/k", "w");
         String ifNoneMatch =
@@ -243,7 +236,7 @@ class ChangesRouteTest {
 
     @Test
     void raisedRetentionKeepsFeedIdOnceClusterIsUpgraded() throws MalformedException {
-        upgradeCluster();
+        api.store.startAt(ClusterVersion.V0_3);
         api.store.clusterMillis = TimeUnit.DAYS.toMillis(100);
         long first = feedIdAfterSetting("1d");
         long second = feedIdAfterSetting("2d");
@@ -264,7 +257,6 @@ class ChangesRouteTest {
 
     @Test
     void raisingRetentionAfterClockStepExpiresNoCursor() {
-        api.store.commit(new Command.Upgrade(ClusterVersion.V0_4, Epoch.FIRST));
         api.store.clusterMillis = TimeUnit.DAYS.toMillis(130);
         api.store.clockStatus = new ClockStatus(false, false, TimeUnit.DAYS.toSeconds(30), 0);
 

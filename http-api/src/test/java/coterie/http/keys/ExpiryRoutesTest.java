@@ -8,10 +8,8 @@ import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.TransactionRequest;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.membership.metadata.LeaseMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.strong.register.Version;
-import coterie.ring.Epoch;
 import coterie.storage.version.Content;
 import coterie.storage.version.Value;
 import java.time.Instant;
@@ -40,9 +38,7 @@ class ExpiryRoutesTest {
         api.close();
     }
 
-    private void upgradeCluster() {
-        // Setting the lease raises the cluster version to 0.3, which adds expiry.
-        api.store.commit(new Command.SetLease(LeaseMetadata.DEFAULT.durationNanos(), Epoch.FIRST));
+    ExpiryRoutesTest() {
         api.store.clusterMillis = NOW;
     }
 
@@ -55,9 +51,10 @@ class ExpiryRoutesTest {
     @ParameterizedTest
     @ValueSource(strings = {"/v1/kv/b/k", "/v1/strong/b/k"})
     void expiryCountsFromClusterTimeAndATouchChangesIt(String key) {
+        api.store.startAt(ClusterVersion.V0_2);
         assertProblem(api.put(key, "v", TTL), 503, "upgrade.hold");
         assertProblem(api.put("/v1/buckets/b", "{\"ttl\":\"1h\"}"), 503, "upgrade.hold");
-        upgradeCluster();
+        api.store.startAt(ClusterVersion.V0_3);
         api.store.clusterMillis = Value.NO_TIME;
         assertProblem(api.put(key, "v", TTL), 503, "cluster time");
         api.store.clusterMillis = NOW;
@@ -81,7 +78,6 @@ class ExpiryRoutesTest {
 
     @Test
     void badInputIsRejectedAndNothingIsWritten() {
-        upgradeCluster();
         for (String key : List.of("/v1/kv/b/k", "/v1/strong/b/k")) {
             for (String ttl : List.of("0s", "999ms", "36501d", "-1s", "60", "1y")) {
                 assertProblem(api.put(key, "v", "Coterie-TTL: " + ttl), 400, ttl, "1s to 36500d");
@@ -109,7 +105,6 @@ class ExpiryRoutesTest {
 
     @Test
     void aTouchMergesEqualSiblingsAndRejectsDifferentOnes() {
-        upgradeCluster();
         api.put("/v1/kv/b/k", "v");
         api.put("/v1/kv/b/k", "v", TTL);
         assertThat(api.request("GET", "/v1/kv/b/k").json().findValuesAsText("expiresAt"))
@@ -123,7 +118,6 @@ class ExpiryRoutesTest {
 
     @Test
     void aStrongTouchRetriesAfterAConcurrentWriteUnlessItHasACondition() {
-        upgradeCluster();
         String key = "/v1/strong/b/k";
         String first = api.put(key, "v").requiredHeader("ETag");
         strong.nextOutcome =
@@ -136,7 +130,6 @@ class ExpiryRoutesTest {
 
     @Test
     void entriesOfTransactionsAndSnapshotsHaveExpiries() {
-        upgradeCluster();
         String body = "{\"keys\":[{\"bucket\":\"b\",\"key\":\"k\"%s}]}";
         assertThat(
                         api.put(
@@ -162,7 +155,6 @@ class ExpiryRoutesTest {
 
     @Test
     void entriesAndResultsOfBatchesHaveExpiries() {
-        upgradeCluster();
         String line = "{\"op\":\"%s\",\"bucket\":\"b\",\"key\":\"k\"%s}";
         String body =
                 String.join(
@@ -187,7 +179,7 @@ class ExpiryRoutesTest {
 
     @Test
     void mapsDoNotExpireUntilTheUpgradeIsFinal() {
-        upgradeCluster();
+        api.store.startAt(ClusterVersion.V0_4);
         String update = "{\"enable\":[\"a\"]}";
         assertProblem(api.send("POST", "/v1/kv/b/k", update, TTL), 503, "expiry of a map");
         api.put("/v1/buckets/b", "{\"ttl\":\"1h\"}");

@@ -10,10 +10,7 @@ import coterie.replication.api.FeedCursor;
 import coterie.replication.api.FeedOutcome;
 import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongOutcome;
-import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.membership.metadata.Command;
 import coterie.replication.strong.register.Version;
-import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.security.Secrets;
 import coterie.storage.version.Content;
@@ -49,7 +46,6 @@ class LargeRequestTest {
                     new AccessPolicy(Secrets.NONE, false, false));
 
     LargeRequestTest() {
-        api.store.commit(new Command.Upgrade(ClusterVersion.V0_4, Epoch.FIRST));
         api.store.storeLarge("b", "k", BYTES);
     }
 

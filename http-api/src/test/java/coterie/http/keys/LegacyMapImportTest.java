@@ -6,10 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.membership.metadata.Command;
 import coterie.replication.strong.register.RequestId;
-import coterie.ring.Epoch;
 import coterie.storage.version.CausalContext;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -32,7 +29,6 @@ class LegacyMapImportTest {
 
     @Test
     void onlyAnImportIsMadeToForceItsUpdate() {
-        api.store.commit(new Command.Upgrade(ClusterVersion.V0_5, Epoch.FIRST));
         api.store.clusterMillis = 1_800_000_000_000L;
         String token = api.put("/v1/kv/b/old", "v").header("Coterie-Context");
         String context = "Coterie-Context: " + token;

@@ -164,6 +164,7 @@ class PrefixDeleteRouteTest {
 
     @Test
     void deletingPropertiesResetsThemWhileMemberRunsOldVersion() {
+        api.store.startAt(ClusterVersion.V0_2);
         api.store.previousReleaseMembers = List.of(new NodeId("n3"));
         api.put("/v1/buckets/b", "{\"w\":\"all\"}");
 
