@@ -74,6 +74,7 @@ public final class ScriptedCluster {
     private final Set<NodeId> isolated = new TreeSet<>();
     private final List<Event> events = new ArrayList<>();
     private final SentMessages sentMessages = new SentMessages();
+    private final boolean hasAntiEntropy;
     private BiPredicate<NodeId, Message> messageFilter = (_, _) -> true;
     private StorageSettings storage =
             StorageSettings.defaults(1).withReserveBytes(0).withMaxHintBytes(1 << 20);
@@ -86,10 +87,23 @@ public final class ScriptedCluster {
 
     /** Creates a cluster that stays at this version until it is {@linkplain #upgrade upgraded}. */
     public ScriptedCluster(int nodes, int partitions, ClusterVersion version) {
-        List<Member> members =
-                IntStream.rangeClosed(1, nodes).mapToObj(i -> Member.of(id("n" + i))).toList();
-        metadata = ClusterMetadata.initial(Ring.initial(members, partitions)).upgradedTo(version);
-        members.forEach(member -> start(member.id().value()));
+        this(ringOf(nodes, partitions), version, false);
+    }
+
+    /**
+     * @param hasAntiEntropy whether replicas are compared after a start, and every hour
+     */
+    public ScriptedCluster(Ring ring, ClusterVersion version, boolean hasAntiEntropy) {
+        this.hasAntiEntropy = hasAntiEntropy;
+        metadata = ClusterMetadata.initial(ring).upgradedTo(version);
+        ring.members().forEach(member -> start(member.id().value()));
+    }
+
+    /** A ring of equal members, which are named n1, n2 and so on. */
+    public static Ring ringOf(int nodes, int partitions) {
+        return Ring.initial(
+                IntStream.rangeClosed(1, nodes).mapToObj(i -> Member.of(id("n" + i))).toList(),
+                partitions);
     }
 
     public static NodeId id(String name) {
@@ -120,7 +134,7 @@ public final class ScriptedCluster {
                             NodeSettings.DEFAULT.probeIntervalNanos(),
                             NodeSettings.DEFAULT.maxRequestsInFlight(),
                             HintSettings.DEFAULT,
-                            new RepairSettings(false, 3_600_000, TOMBSTONE_MIN_AGE_MILLIS),
+                            new RepairSettings(hasAntiEntropy, 3_600_000, TOMBSTONE_MIN_AGE_MILLIS),
                             1L << 40);
             node =
                     new Node(

@@ -89,7 +89,6 @@ class SafetySimulationTest {
     }
 
     @Test
-    @Tag("ci")
     void raisingNCopiesAWriteThroughAMemberThatHasMissedTheChange() {
         SafetyCheck check = withOneCopyOfKeys(0);
         Machine primary = check.globalPrimaries("k").getFirst();

@@ -1,0 +1,119 @@
+package coterie.replication.repair;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.ShardFixture;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.transport.message.WriteRequest;
+import coterie.ring.Epoch;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.ReplicatedRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * A bucket whose n is raised from 1 to 2 counts as uncopied until the second replica has its keys.
+ */
+class ReplicaCountRaiserTest {
+    private static final List<Key> KEYS =
+            IntStream.range(0, 70).mapToObj(ShardFixture::key).toList();
+
+    private final ScriptedCluster cluster = new ScriptedCluster(2, 1);
+    private final List<NodeId> replicas =
+            ScriptedCluster.primaries(cluster.membership().ring(), KEYS.getFirst(), 2);
+    private final String first = replicas.getFirst().value();
+
+    enum Obstacle {
+        NONE,
+        REJECTED_SCAN,
+        FULL_DISK,
+        FAILED_COMMITS,
+        FULL_PEER,
+        RESTART
+    }
+
+    ReplicaCountRaiserTest() {
+        cluster.applyMetadata(new Command.SetStrongCopies(3));
+        setN(1);
+        cluster.advanceMillis(5_000);
+    }
+
+    private void setN(int n) {
+        ReplicaCount one = ReplicaCount.Symbolic.ONE;
+        cluster.applyMetadata(
+                new Command.SetBucket(
+                        "b",
+                        new BucketProperties(
+                                n,
+                                one,
+                                one,
+                                Quorum.Kind.SLOPPY,
+                                BucketProperties.Conflict.SIBLINGS)));
+    }
+
+    /** Returns whether the bucket is reported as copied within the time. */
+    private boolean becomesCopied(int millis) {
+        List<Boolean> reports = new ArrayList<>();
+        do {
+            cluster.node(first)
+                    .repair()
+                    .reportUncopied(uncopied -> reports.add(uncopied.isEmpty()));
+            cluster.advanceMillis(1);
+        } while (!reports.getLast() && reports.size() < millis);
+        return reports.getLast();
+    }
+
+    private void assertCopiedAsSoonAsReported(List<Key> keys) {
+        assertThat(becomesCopied(60_000)).isTrue();
+        cluster.crash(first);
+        assertThat(keys).allMatch(key -> cluster.hasRecord(replicas.getLast(), key));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void bucketIsCopiedOnlyAfterTheObstacleIsGone(Obstacle obstacle) {
+        KEYS.forEach(key -> cluster.store(first, key, ShardFixture.siblingsWithCounter(1), 1));
+        switch (obstacle) {
+            case NONE -> {}
+            case REJECTED_SCAN -> cluster.shard(first).rejectReads(() -> true);
+            case FULL_DISK -> cluster.disk(first).fill(false);
+            case FAILED_COMMITS -> cluster.disk(first).failSyncs(1);
+            case FULL_PEER -> cluster.disk(replicas.getLast().value()).fill(false);
+            case RESTART -> cluster.crash(first);
+        }
+        setN(2);
+        if (obstacle == Obstacle.RESTART) {
+            cluster.start(first);
+        } else if (obstacle != Obstacle.NONE) {
+            assertThat(becomesCopied(2_000)).isFalse();
+        }
+        cluster.shard(first).rejectReads(() -> false);
+        replicas.forEach(node -> cluster.disk(node.value()).clearFaults());
+
+        assertCopiedAsSoonAsReported(KEYS);
+    }
+
+    @Test
+    void lateHintOutdatesTheFinishedCheck() {
+        setN(2);
+        assertThat(becomesCopied(1_000)).isTrue();
+        ReplicatedRecord record = new ReplicatedRecord(ShardFixture.siblingsWithCounter(1), 1);
+        cluster.node(first)
+                .peerListener()
+                .onMessage(
+                        replicas.getLast(),
+                        new WriteRequest.DeliverHint(
+                                0, Epoch.FIRST, KEYS.getFirst(), record, 1_000));
+
+        assertCopiedAsSoonAsReported(KEYS.subList(0, 1));
+    }
+}

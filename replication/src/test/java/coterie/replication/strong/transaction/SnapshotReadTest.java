@@ -1,0 +1,63 @@
+package coterie.replication.strong.transaction;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.ShardFixture;
+import coterie.replication.api.SnapshotOutcome;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.strong.register.Ballot;
+import coterie.replication.strong.register.RecentWrites;
+import coterie.replication.strong.register.RegisterState;
+import coterie.replication.strong.register.Version;
+import coterie.replication.testkit.FakeEnvironment;
+import coterie.ring.Epoch;
+import coterie.storage.testkit.VirtualTime;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** When two reads that find no value prove that the key had none in between. */
+class SnapshotReadTest {
+    private static final StrongOutcome UNWRITTEN = absent(Ballot.NONE, Epoch.FIRST);
+
+    private static StrongOutcome absent(Ballot evictedUpTo, Epoch epoch) {
+        return new StrongOutcome.RawRegister(
+                new RegisterState(null, null, null, new RecentWrites(List.of(), evictedUpTo)),
+                epoch);
+    }
+
+    private static int roundsIfLaterReadsFind(StrongOutcome later) {
+        VirtualTime time = new VirtualTime();
+        List<StrongRequest> reads = new ArrayList<>();
+        TransactionEnvironment environment =
+                new TransactionEnvironment(
+                        new FakeEnvironment(time),
+                        _ -> {},
+                        (request, listener) -> {
+                            reads.add(request);
+                            time.schedule(
+                                    1,
+                                    () -> listener.accept(reads.size() == 1 ? UNWRITTEN : later));
+                        });
+        List<SnapshotOutcome> outcomes = new ArrayList<>();
+
+        new Transactions(environment, () -> new Version(1, 1))
+                .snapshot(List.of(ShardFixture.key(1)), 1_000_000_000L, outcomes::add);
+        time.advanceMillis(10);
+
+        assertThat(outcomes).singleElement().isInstanceOf(SnapshotOutcome.Taken.class);
+        return reads.size();
+    }
+
+    @Test
+    void twoEqualReadsSuffice() {
+        assertThat(roundsIfLaterReadsFind(UNWRITTEN)).isEqualTo(2);
+    }
+
+    @Test
+    void keyThatMayHaveBeenWrittenAndPurgedIsReadAgain() {
+        assertThat(roundsIfLaterReadsFind(absent(new Ballot(1, 5, 7), Epoch.FIRST))).isEqualTo(3);
+        assertThat(roundsIfLaterReadsFind(absent(Ballot.NONE, Epoch.FIRST.next()))).isEqualTo(3);
+    }
+}
