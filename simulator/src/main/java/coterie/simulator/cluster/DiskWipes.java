@@ -1,10 +1,7 @@
 package coterie.simulator.cluster;
 
 import coterie.ring.Key;
-import coterie.ring.NodeId;
-import coterie.storage.Hint;
 import coterie.storage.RecordLookup;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -71,7 +68,7 @@ final class DiskWipes {
      */
     private boolean isLossTolerable(Machine victim, Key key, List<Machine> lostMachines) {
         KeyHistory history = cluster.history(key);
-        BitSet unreplicated = storedWrites(victim, key);
+        BitSet unreplicated = victim.storedWrites(key);
         unreplicated.and(cluster.guarantees(key).guaranteedWrites());
         for (Machine other : cluster.machines()) {
             if (!lostMachines.contains(other)
@@ -82,24 +79,5 @@ final class DiskWipes {
             }
         }
         return history.withoutPurged(unreplicated).isEmpty();
-    }
-
-    private BitSet storedWrites(Machine machine, Key key) {
-        KeyHistory history = cluster.history(key);
-        List<BitSet> writeSets = new ArrayList<>();
-        writeSets.add(history.writesCoveredBy(machine.durableRecord(key).siblings().context()));
-        for (NodeId target : cluster.nodesIncludingRetired()) {
-            Hint hint = machine.disks().hint(target, key);
-            if (hint != null) {
-                writeSets.add(history.writesCoveredBy(hint.record().siblings().context()));
-            }
-        }
-        return writeSets.stream()
-                .reduce(
-                        new BitSet(),
-                        (union, writes) -> {
-                            union.or(writes);
-                            return union;
-                        });
     }
 }

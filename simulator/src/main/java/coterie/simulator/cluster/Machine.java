@@ -15,6 +15,7 @@ import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.testkit.SimulatedShard;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -371,6 +372,20 @@ final class Machine {
     /** Reads the key's record from disk, whether or not a process is running. */
     RecordLookup durableRecord(Key key) {
         return disks.readRecord(key);
+    }
+
+    /** The writes that the key's record and hints on this machine contain or supersede. */
+    BitSet storedWrites(Key key) {
+        KeyHistory history = cluster.history(key);
+        BitSet writes = new BitSet();
+        writes.or(history.writesCoveredBy(durableRecord(key).siblings().context()));
+        for (NodeId target : cluster.nodesIncludingRetired()) {
+            Hint hint = disks.hint(target, key);
+            if (hint != null) {
+                writes.or(history.writesCoveredBy(hint.record().siblings().context()));
+            }
+        }
+        return writes;
     }
 
     /** Does nothing if the record does not exist. */

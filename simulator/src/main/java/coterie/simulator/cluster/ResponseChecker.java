@@ -114,8 +114,11 @@ final class ResponseChecker {
             if (minContext != null) {
                 BitSet missing = history.withoutPurged(history.writesCoveredBy(minContext));
                 missing.andNot(history.writesCoveredBy(context));
+                // A write's only disk may have been lost while its response was on the way.
+                BitSet surviving = cluster.guarantees(key).guaranteedWrites();
+                cluster.machines().forEach(machine -> surviving.or(machine.storedWrites(key)));
                 violations.require(
-                        missing.isEmpty(),
+                        !missing.intersects(surviving),
                         Rule.CONTEXT_IS_HONOURED,
                         reader + " returned less than its minimum context: " + context);
             }

@@ -13,6 +13,7 @@ import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.shard.Event;
 import coterie.replication.testkit.ClockDrift;
 import coterie.replication.testkit.Network;
+import coterie.ring.ClusterId;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.Membership;
@@ -102,7 +103,14 @@ final class SimulatedCluster {
         ClusterMetadata initial =
                 ClusterMetadata.initial(scenario.ring(), addresses(nodes))
                         .upgradedTo(scenario.churn().versions().initial());
-        if (initial.supports(ClusterVersion.V0_3)) {
+        if (initial.version() == ClusterVersion.V0_2) {
+            // The stored metadata has this version only once it uses one of its features.
+            initial =
+                    initial.apply(
+                                    new Command.Identify(
+                                            ClusterId.of(nodes, partitioner().partitions())))
+                            .state();
+        } else if (initial.supports(ClusterVersion.V0_3)) {
             long lease = scenario.churn().leaseNanos();
             initial = initial.with(new LeaseMetadata(lease, lease));
         }

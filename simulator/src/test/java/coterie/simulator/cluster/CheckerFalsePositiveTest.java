@@ -114,6 +114,23 @@ class CheckerFalsePositiveTest {
     }
 
     @Test
+    void contextMayNameAWriteWhoseOnlyDiskWasLostBeforeItsResponseArrived() {
+        ClusterTranscript nodes = new ClusterTranscript(3);
+        nodes.write("n2", "a", 1, 1);
+        nodes.advanceMillis(4);
+        nodes.stall("n2", 50);
+        nodes.advanceMillis(20);
+        nodes.wipe("n1");
+        nodes.start("n1");
+        nodes.settle();
+        nodes.readWithMinContext(nodes.context(), "n2", 3, 2);
+        nodes.settle();
+
+        assertThat(nodes.successCount()).isEqualTo(2);
+        assertThat(nodes.violations()).isEmpty();
+    }
+
+    @Test
     @Tag("ci")
     void corruptKeyOnIsolatedNodeIsNotTreatedAsLost() {
         cluster.machines().forEach(Machine::start);
