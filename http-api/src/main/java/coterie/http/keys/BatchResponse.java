@@ -135,8 +135,9 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         if (written != null && written.siblingCount() > 0) {
             json.writeNumberField("siblingCount", written.siblingCount());
         }
-        if (written != null && written.isPartial()) {
+        if (result.partialRead() != null) {
             json.writeBooleanField("partial", true);
+            json.writeStringField("partialRead", result.partialRead());
         }
         Siblings siblings = result.siblings();
         if (siblings != null) {

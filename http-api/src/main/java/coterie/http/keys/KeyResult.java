@@ -51,4 +51,16 @@ record KeyResult(
     public long bytes() {
         return siblings == null ? 0 : siblings.heapBytes();
     }
+
+    /** The value of {@code Coterie-Partial-Read}, or null unless this is a partial write. */
+    @Nullable String partialRead() {
+        if (written == null || written.partialRead() == null) {
+            return null;
+        }
+        return switch (written.partialRead()) {
+            case SOME_PRIMARIES -> "some-primaries";
+            case ONLY_FALLBACKS -> "only-fallbacks";
+            case NO_QUORUM -> "no-quorum";
+        };
+    }
 }

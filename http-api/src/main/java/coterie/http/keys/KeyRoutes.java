@@ -308,8 +308,9 @@ public final class KeyRoutes {
             if (written.siblingCount() > 0) {
                 exchange.header(RequestHeaders.SIBLINGS, Integer.toString(written.siblingCount()));
             }
-            if (written.isPartial()) {
+            if (result.partialRead() != null) {
                 exchange.header(RequestHeaders.PARTIAL, "true");
+                exchange.header("Coterie-Partial-Read", result.partialRead());
             }
             exchange.end(204);
         } else if (outcome instanceof WriteOutcome.NotTouched(ReadOutcome.Read read)

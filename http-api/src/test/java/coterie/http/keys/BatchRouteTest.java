@@ -13,6 +13,7 @@ import coterie.http.edge.ClientLimits;
 import coterie.http.edge.Subrequests;
 import coterie.http.edge.TrustedProxies;
 import coterie.replication.api.Failure;
+import coterie.replication.api.PartialRead;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
@@ -117,15 +118,25 @@ class BatchRouteTest {
                                         < 500);
     }
 
-    @Test
-    void onlyThePartialWriteIsMarkedPartial() {
+    @ParameterizedTest
+    @CsvSource({
+        "SOME_PRIMARIES, some-primaries",
+        "ONLY_FALLBACKS, only-fallbacks",
+        "NO_QUORUM, no-quorum"
+    })
+    void onlyThePartialWriteIsMarkedPartial(PartialRead read, String name) {
         QuorumReceipt receipt = new QuorumReceipt(List.of(), 2, FakeStore.N1, Epoch.FIRST);
-        api.store.nextWrite = new WriteOutcome.Written(CausalContext.EMPTY, receipt).asPartial();
+        WriteOutcome partial =
+                new WriteOutcome.Written(CausalContext.EMPTY, receipt).asPartial(read);
+        api.store.nextWrite = partial;
+        assertThat(api.put("/v1/kv/b/k", "v").header("Coterie-Partial-Read")).isEqualTo(name);
+        api.store.nextWrite = partial;
 
         JsonNode results = sendBatch(List.of(op("delete", "a", ""), op("delete", "a", "")));
 
         assertThat(results.valueStream().map(result -> result.path("partial").asBoolean()))
                 .containsExactly(true, false);
+        assertThat(results.findValuesAsText("partialRead")).containsExactly(name);
     }
 
     @Test

@@ -16,20 +16,20 @@ public sealed interface WriteOutcome
      * @param latestWriteMillis the write's timestamp in a last-write-wins bucket, otherwise null
      * @param siblingCount how many siblings a read of the coordinator would return, or 0 if it is
      *     unknown or a map
-     * @param isPartial whether the read before the write reached too few primaries, so that earlier
-     *     values may survive
+     * @param partialRead null unless the read before the write reached too few primaries, so that
+     *     earlier values may survive
      */
     record Written(
             CausalContext context,
             QuorumReceipt receipt,
             @Nullable Long latestWriteMillis,
             int siblingCount,
-            boolean isPartial)
+            @Nullable PartialRead partialRead)
             implements WriteOutcome {
 
         public Written(
                 CausalContext context, QuorumReceipt receipt, @Nullable Long latestWriteMillis) {
-            this(context, receipt, latestWriteMillis, 0, false);
+            this(context, receipt, latestWriteMillis, 0, null);
         }
 
         /** Creates a result without a timestamp, for a bucket that keeps siblings. */
@@ -37,8 +37,12 @@ public sealed interface WriteOutcome
             this(context, receipt, null);
         }
 
-        public Written asPartial() {
-            return new Written(context, receipt, latestWriteMillis, siblingCount, true);
+        public boolean isPartial() {
+            return partialRead != null;
+        }
+
+        public Written asPartial(PartialRead read) {
+            return new Written(context, receipt, latestWriteMillis, siblingCount, read);
         }
     }
 

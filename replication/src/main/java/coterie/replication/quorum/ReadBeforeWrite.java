@@ -3,6 +3,7 @@ package coterie.replication.quorum;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.KeyWrite;
+import coterie.replication.api.PartialRead;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
@@ -97,7 +98,8 @@ final class ReadBeforeWrite {
                             request.precedingRead(null, quorum, request.timeoutNanos() / 2),
                             readQuorum,
                             onRead)
-                    .startBeforeWrite((siblings, _) -> supersede(siblings, this::respondAsPartial));
+                    .startBeforeWrite((siblings, missed) ->
+                            supersede(siblings, outcome -> respondAsPartial(outcome, missed)));
         }
     }
 
@@ -110,9 +112,11 @@ final class ReadBeforeWrite {
         };
     }
 
-    private void respondAsPartial(WriteOutcome outcome) {
+    private void respondAsPartial(WriteOutcome outcome, Failure missed) {
         listener.accept(
-                outcome instanceof WriteOutcome.Written written ? written.asPartial() : outcome);
+                outcome instanceof WriteOutcome.Written written
+                        ? written.asPartial(PartialRead.of(missed))
+                        : outcome);
     }
 
     /** Gives the write the same effect as on a replica that holds these siblings. */

@@ -400,7 +400,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                 round.receipt(shard().self(), shard().epoch()),
                 latestMillis,
                 siblingCount(),
-                false);
+                null);
     }
 
     private int siblingCount() {

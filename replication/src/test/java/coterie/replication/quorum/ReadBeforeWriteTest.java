@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.ShardFixture;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.KeyWrite;
+import coterie.replication.api.PartialRead;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
@@ -105,7 +106,8 @@ class ReadBeforeWriteTest {
             cluster.crash("n3");
         }
 
-        assertThat(write(put(NEW).withOverwrite(true)).isPartial()).isTrue();
+        assertThat(write(put(NEW).withOverwrite(true)).partialRead())
+                .isEqualTo(PartialRead.NO_QUORUM);
         assertThat(storedValues()).containsExactly(NEW);
     }
 

@@ -184,7 +184,7 @@ final class OutcomeCodec {
         CausalContext context = VersionCodec.decodeContext(in);
         QuorumReceipt receipt = readReceipt(in);
         int siblingCount = in.remaining() == 0 ? 0 : Math.clamp(in.varint(), 0, Integer.MAX_VALUE);
-        return new WriteOutcome.Written(context, receipt, latestMillis, siblingCount, false);
+        return new WriteOutcome.Written(context, receipt, latestMillis, siblingCount, null);
     }
 
     private static QuorumReceipt readReceipt(Input in) throws MalformedException {
