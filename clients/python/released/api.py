@@ -15,8 +15,8 @@ from typing import Any, Literal, Union, get_args, get_origin, get_type_hints
 
 import coterie
 
-SPECIAL_METHODS = ("__init__", "__enter__", "__exit__")
-CREATED_BY_CLIENT = (coterie.Bucket, coterie.MapBucket, coterie.StrongBucket)
+SPECIAL_METHODS = ("__init__", "__enter__", "__exit__", "__aenter__", "__aexit__")
+CREATED_BY_CLIENT = ("Batch", "BatchResult", "Bucket", "Lock", "StrongKey", "Transaction")  # the ends of names
 
 
 def alternatives(hint: Any) -> list[str]:
@@ -69,7 +69,7 @@ def describe_class(name: str, kind: Any) -> Iterator[str]:
                 if step.opname == "STORE_ATTR" and step.argval[0] != "_":
                     yield f"{name}.{step.argval} is an attribute"
     for key, member in inspect.getmembers(kind):
-        if key[0] != "_" or (key in SPECIAL_METHODS and kind not in CREATED_BY_CLIENT):
+        if key[0] != "_" or (key in SPECIAL_METHODS and not name.endswith(CREATED_BY_CLIENT)):
             if isinstance(member, property):
                 yield f"{name}.{key} is an attribute"
             elif inspect.isfunction(member) or inspect.ismethod(member):
