@@ -1,5 +1,6 @@
 """The blocking buckets. Each method only runs its async counterpart on the calling thread."""
 
+import sys
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping
 from typing import Any, Generic, Self, TypeVar
 
@@ -16,7 +17,13 @@ R = TypeVar("R")
 
 def _iterate(items: AsyncIterator[T]) -> Iterator[T]:
     async def step() -> T | None:
-        return await anext(items, None)
+        # Through these hooks, this thread's event loop would adopt the generators, and close them when it ends.
+        hooks = sys.get_asyncgen_hooks()
+        try:
+            sys.set_asyncgen_hooks(None, None)
+            return await anext(items, None)
+        finally:
+            sys.set_asyncgen_hooks(*hooks)
 
     while (item := run(step())) is not None:
         yield item

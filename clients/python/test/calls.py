@@ -3,6 +3,8 @@
 import asyncio
 import os
 import pickle
+import sys
+from contextlib import ExitStack
 from copy import deepcopy
 from dataclasses import replace
 from decimal import Decimal
@@ -110,6 +112,27 @@ class Calls(TestCase):
             with client.lock(self.name, ttl=1, on_loss=lambda error: lost.set()) as lock:
                 client.send("DELETE", f"/v1/locks/{self.name}?token={lock.token}")
                 lost.wait()
+
+    def test_blocking_iterators_and_locks_outlive_the_event_loop_in_which_they_began(self) -> None:
+        client.update_properties(self.plain.name, {"changes": "1h"})
+        for key in "a/1", "a/2":
+            self.plain.add(key, 1)
+        keys, entries = self.plain.keys(page_size=1), self.plain.range("a/", page_size=1)
+        watch, feed = self.plain.watch("a/1"), self.plain.changes()
+
+        async def begin(block: ExitStack) -> coterie.Lock[Coterie]:
+            hooks = sys.get_asyncgen_hooks()
+            for iterator in keys, entries, watch, feed:
+                next(iterator)
+            self.assertEqual(sys.get_asyncgen_hooks(), hooks)
+            return block.enter_context(block.enter_context(Coterie(*URLS, timeout=60)).lock(self.name, ttl=600))
+
+        with ExitStack() as block:
+            self.assertTrue(asyncio.run(begin(block)).is_held)
+        self.plain.overwrite("a/1", 2)
+        self.assertEqual([*keys, *(entry.key for entry in entries)], ["a/2", "a/2"])
+        self.assertIn(2, (entry.value for entry in watch))
+        self.assertIn(2, (event.value for page in feed for event in page.events))
 
     def test_the_checkout_sells_the_last_item_once(self) -> None:
         async def compete() -> Any:
