@@ -8,12 +8,26 @@ function normalize(number: string): string {
   return digits ? `${digits[0]}e${Number(exponent) + whole.length - digits.index}` : "0";
 }
 
+/** Enough to identify any double. A longer decimal has more precision, and matches a double only by chance. */
+const DOUBLE_DIGITS = 17;
+
+/** Whether the text is how some program prints its double, as 19.989999999999998 is for 19.99. */
+function isRendering(token: string): boolean {
+  const [value, stored] = [Number(token), normalize(token)];
+  if (stored === normalize(String(value))) return true;
+  const digits = stored.indexOf("e");
+  // Other programs read an integer exactly, so all of its digits must stay.
+  if (digits > DOUBLE_DIGITS || !/[.e]/i.test(token)) return false;
+  // JavaScript rounds a tie up, but C may round it down.
+  return (
+    normalize(value.toPrecision(digits)) === stored || normalize(value.toPrecision(100)) === stored.replace("e", "5e")
+  );
+}
+
 /** The numbers of a JSON text whose value changes if JavaScript parses and writes them. */
 export function inexactNumbers(source: string): string[] {
   if (!/[\d.]{16}|\d[eE][+-]?\d{3}/.test(source)) return [];
-  return (source.match(JSON_TOKEN) ?? []).filter(
-    (token) => /^[-\d]/.test(token) && normalize(token) !== normalize(String(Number(token))),
-  );
+  return (source.match(JSON_TOKEN) ?? []).filter((token) => /^[-\d]/.test(token) && !isRendering(token));
 }
 
 /** The inexact numbers behind the bodies, values and results of reads. */

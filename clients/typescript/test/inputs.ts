@@ -15,6 +15,9 @@ await assert.rejects(
 );
 await assert.rejects(client.maps("b").update("k", {}, { once: "" }), /1 to 64/);
 assert.throws(() => json().decode(text.encode("[-9007199254740993]")), /exceeds 2\^53/);
+assert.throws(() => json().decode(text.encode("[36028797018963968]")), /exceeds 2\^53/);
+for (const number of ["9007199254740993.0", "1.0000000000000001", "0.123456789012345677", "1e-400"])
+  assert.throws(() => json().encode(json().decode(text.encode(`[${number}]`))), /would round/);
 assert.deepEqual(json().decode(text.encode('["9007199254740993",0.30000000000000004]')), [
   "9007199254740993",
   0.1 + 0.2,

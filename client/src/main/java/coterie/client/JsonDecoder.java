@@ -2,6 +2,7 @@ package coterie.client;
 
 import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.json.UTF8StreamJsonParser;
 import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -13,7 +14,10 @@ import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.math.MathContext;
+import java.math.RoundingMode;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,23 +59,31 @@ record JsonDecoder<T>(ObjectMapper mapper, JavaType type, boolean isForUpdate)
                 throw new JsonParseException(parser, "a second JSON document follows the first");
             }
             String rounding = parser.rounding;
-            if (rounding == null) {
-                return value;
-            }
-            if (isForUpdate || value instanceof JsonNode) {
+            if (value instanceof JsonNode
+                    ? parser.hasOtherDigits
+                    : isForUpdate && rounding != null) {
                 T exact = readExactly(mapper.readerFor(type), bytes);
                 if (exact != null) {
                     return exact;
                 }
             }
-            onRounding.accept(rounding);
+            if (rounding != null) {
+                onRounding.accept(rounding);
+            }
             return value;
         }
     }
 
     /** Compares each number that a deserializer takes with its text. */
     private static final class RoundingDetector extends JsonParserDelegate {
+        /**
+         * Enough to identify any double. A longer decimal has more precision, and matches a double
+         * only by chance.
+         */
+        private static final int DOUBLE_DIGITS = 17;
+
         private @Nullable String rounding;
+        private boolean hasOtherDigits;
 
         RoundingDetector(JsonParser parser) {
             super(parser);
@@ -82,6 +94,13 @@ record JsonDecoder<T>(ObjectMapper mapper, JavaType type, boolean isForUpdate)
                     && hasCurrentToken()
                     && currentToken().isNumeric()
                     && !isSameNumber(getText(), number.toString())) {
+                hasOtherDigits = true;
+                // Other programs read an integer exactly, so all of its digits must stay.
+                if (hasToken(JsonToken.VALUE_NUMBER_FLOAT)
+                        && (number instanceof Double || number instanceof Float)
+                        && isRendering(getText(), number)) {
+                    return number;
+                }
                 String path = getParsingContext().pathAsPointer().toString();
                 rounding =
                         getText()
@@ -99,6 +118,28 @@ record JsonDecoder<T>(ObjectMapper mapper, JavaType type, boolean isForUpdate)
             } catch (NumberFormatException outOfRange) {
                 return false;
             }
+        }
+
+        /**
+         * Whether the text is how some program prints the number, as 19.989999999999998 is for
+         * 19.99.
+         */
+        private static boolean isRendering(String text, Number read) {
+            try {
+                BigDecimal stored = new BigDecimal(text).stripTrailingZeros();
+                // A float also stands for the double that its written form is read as.
+                return stored.precision() <= DOUBLE_DIGITS
+                        && (roundsTo(read.doubleValue(), stored)
+                                || roundsTo(Double.parseDouble(read.toString()), stored));
+            } catch (NumberFormatException | ArithmeticException outOfRange) {
+                return false;
+            }
+        }
+
+        private static boolean roundsTo(double value, BigDecimal stored) {
+            return Stream.of(RoundingMode.HALF_UP, RoundingMode.HALF_DOWN)
+                    .map(ties -> new BigDecimal(value, new MathContext(stored.precision(), ties)))
+                    .anyMatch(rounded -> rounded.compareTo(stored) == 0);
         }
 
         @Override

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Nothing is silently changed or taken for absent. */
@@ -83,7 +84,14 @@ class ExactnessTest {
             strings = {
                 "'d':" + AMOUNT,
                 "'d':9007199254740993",
+                "'d':9007199254740993.0",
+                "'d':36028797018963968",
+                "'d':1.0000000000000001",
+                "'d':0.123456789012345677",
                 "'d':1e999",
+                "'d':1e-999999999",
+                "'f':16777217",
+                "'l':1.0000000000000001",
                 "'f':0.123456789",
                 "'i':1.5",
                 "'l':1.5",
@@ -117,6 +125,29 @@ class ExactnessTest {
         }
         Object read = client.strongBucket("b", Codec.json(Object.class)).get("k").join().value();
         assertThat(read).asString().contains("exact=" + Double.valueOf(AMOUNT));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "d, 19.989999999999998, 19.99",
+        "d, -1.0000000000000001e-01, -0.1",
+        "d, 0.50000381469726562, 0.5000038146972656",
+        "d, 0.50000381469726563, 0.5000038146972656",
+        "d, 5e-324, 4.9E-324",
+        "f, 19.9899998, 19.99",
+        "f, 19.989999771118164, 19.99",
+        "f, 19.989999999999998, 19.99"
+    })
+    void anotherRenderingOfTheSameNumberIsWrittenBack(String field, String stored, String written) {
+        store("{'" + field + "':" + stored + "}");
+        assertThat(rewrite(Codec.json(Numbers.class))).asString().contains(":" + written + ",");
+    }
+
+    @Test
+    void anotherRenderingIsADoubleInAMapAndExactInATree() {
+        store("{'d':19.989999999999998}");
+        assertThat(rewrite(Codec.json(Map.class))).asString().endsWith(":19.99}");
+        assertThat(rewrite(Codec.json(JsonNode.class))).asString().endsWith(":19.989999999999998}");
     }
 
     private <T> byte[] rewrite(Codec<T> codec) {
