@@ -68,6 +68,29 @@ if ! command -v weed >/dev/null || ! command -v actionlint >/dev/null; then
     micromamba create -q -y -p "$conda_forge" -c conda-forge seaweedfs actionlint
     PATH=$PATH:$conda_forge/bin
 fi
+# The clients are tested on the oldest runtimes that they support, and on the newest. Debian's Python is preferred as
+# the oldest, because its httpx is old too.
+if command -v micromamba >/dev/null; then
+    runtimes=$(mktemp -d -p "$work")
+    python_version=$(sed -n 's/^requires-python = ">=\(.*\)"/\1/p' clients/python/pyproject.toml)
+    node_version=$(sed -n 's/.*"node": ">=\(.*\)".*/\1/p' clients/typescript/package.json)
+    oldest_python=/usr/bin/python3
+    oldest_node=$(command -v node)
+    if [[ $("$oldest_python" --version) != "Python $python_version".* ]]; then
+        micromamba create -q -y -p "$runtimes/python" -c conda-forge "python=$python_version" httpx
+        oldest_python=$runtimes/python/bin/python
+    fi
+    if [[ $("$oldest_node" --version) != "v$node_version".* ]]; then
+        micromamba create -q -y -p "$runtimes/node" -c conda-forge "nodejs=$node_version"
+        oldest_node=$runtimes/node/bin/node
+    fi
+    micromamba create -q -y -p "$runtimes/newest" -c conda-forge python httpx pytest nodejs
+    export TEST_PYTHONS=$oldest_python:$runtimes/newest/bin/python
+    export TEST_NODE_RUNTIMES=$oldest_node:$runtimes/newest/bin/node
+    echo "The newest runtimes are $("$runtimes/newest/bin/python" -V) and Node.js $("$runtimes/newest/bin/node" -v)."
+else
+    echo 'Without micromamba, the clients are tested only on the installed Python and Node.js.' >&2
+fi
 # Only this part of the long tier needs these, and Kubernetes is large.
 if [[ ${1:-} == deployment ]]; then
     command -v lintian >/dev/null || install lintian

@@ -36,7 +36,7 @@ def join(*children: int) -> None:
 
 
 def each_process_gets_its_own_responses(client: Coterie) -> None:
-    maps = client.maps("forks", options=Options(w="all"))
+    maps = client.maps(f"forks-{os.getpid()}", options=Options(w="all"))
 
     def read(key: str) -> None:
         test.assertEqual(maps.get(key).value, MapValue(flags=[key]))

@@ -48,7 +48,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs {@code clients/scenarios.txt} with all clients at once. The Python and TypeScript clients
- * are installed from their packages, outside the checkout.
+ * are installed from their packages, outside the checkout. They run on each program in the
+ * colon-separated lists {@code TEST_PYTHONS} and {@code TEST_NODE_RUNTIMES}, if those are set.
  */
 @Tag("ci")
 class ClientScenariosTest {
@@ -57,6 +58,8 @@ class ClientScenariosTest {
             Path.of(Objects.requireNonNull(System.getProperty("coterie.root")));
     private static final String PYTHON =
             Objects.requireNonNullElse(System.getenv("PYTHON"), "/usr/bin/python3");
+    private static final List<String> PYTHONS = runtimes("TEST_PYTHONS", PYTHON);
+    private static final List<String> NODE_RUNTIMES = runtimes("TEST_NODE_RUNTIMES", "node");
 
     private static final String INSTALL =
             """
@@ -88,12 +91,12 @@ class ClientScenariosTest {
         assumeTrue(
                 System.getenv("CI") != null
                         || shell(
-                                                "command -v npm; \"$PYTHON\" -c 'import build,"
+                                                "command -v npm; command -v openssl; \"$PYTHON\" -c 'import build,"
                                                         + " httpx, pip, pytest, wheel'")
                                         .start()
                                         .waitFor()
                                 == 0,
-                "npm or a Python package is not installed");
+                "npm, openssl or a Python package is not installed");
         boolean needsPackages = !"java".equals(System.getProperty("clients"));
         Future<?> installation =
                 threads.submit(() -> assertSucceeds(needsPackages ? INSTALL : "true"));
@@ -116,11 +119,18 @@ class ClientScenariosTest {
             resources.push(java);
             clients.add(new ScenarioClient("java", java::run, variables));
         }
-        startDriver("python", "exec \"$PYTHON\" -X utf8 driver.py");
-        startDriver("asyncio", "exec \"$PYTHON\" -X utf8 driver.py async");
-        startDriver("typescript", "NODE_EXTRA_CA_CERTS=ca exec node driver.js");
+        startDrivers("python", PYTHONS, "-X utf8 driver.py");
+        startDrivers("asyncio", PYTHONS, "-X utf8 driver.py async");
+        startDrivers("typescript", NODE_RUNTIMES, "driver.js");
         clients.forEach(resources::push);
         assertThat(clients).as("the clients that -Dclients selects").isNotEmpty();
+    }
+
+    /** Returns the programs, quoted for the shell. */
+    private static List<String> runtimes(String variable, String fallback) {
+        return Stream.of(System.getenv().getOrDefault(variable, fallback).split(":", -1))
+                .map(program -> "'" + program + "'")
+                .toList();
     }
 
     private static boolean isSelected(String property, String name) {
@@ -141,15 +151,22 @@ class ClientScenariosTest {
     }
 
     private static void startSecureNode() throws Exception {
-        TestCertificateAuthority issuer = TestCertificateAuthority.named("nodes");
-        X509Bundle certificate = issuer.issueCertificate("n1");
-        String ca = write("ca", issuer.root().getCertificatePEM());
+        // Python 3.13 and later require key identifiers, which TestCertificateAuthority omits.
+        assertSucceeds(
+                """
+                issue() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "$@"; }
+                issue -subj /CN=nodes -addext keyUsage=critical,keyCertSign -keyout ca.key -out ca
+                issue -subj /CN=n1 -CA ca -CAkey ca.key -addext subjectAltName=IP:127.0.0.1 \\
+                    -addext basicConstraints=CA:false -keyout key -out cert
+                """);
+        String ca = directory + "/ca";
+        variables.putAll(Map.of("CERT", directory + "/cert", "KEY", directory + "/key"));
         PartitionableCluster node =
                 new PartitionableCluster(
                         Files.createDirectory(directory.resolve("secure")),
                         1,
-                        "--tls.cert=" + write("cert", certificate.getCertificatePathPEM()),
-                        "--tls.key=" + write("key", certificate.getPrivateKeyPEM()),
+                        "--tls.cert=" + variables.get("CERT"),
+                        "--tls.key=" + variables.get("KEY"),
                         "--tls.ca=" + ca);
         resources.push(node);
         String url = node.startAll().url(0).replace("http:", "https:");
@@ -171,8 +188,13 @@ class ClientScenariosTest {
         variables.put("UNTRUSTED", "https://127.0.0.1:" + server.getAddress().getPort());
     }
 
-    private static String write(String name, String text) throws IOException {
-        return Files.writeString(directory.resolve(name), text).toString();
+    private static void startDrivers(String language, List<String> runtimes, String arguments)
+            throws IOException {
+        for (int i = 0; i < runtimes.size(); i++) {
+            startDriver(
+                    language + (i == 0 ? "" : "-" + (i + 1)),
+                    "NODE_EXTRA_CA_CERTS=ca exec " + runtimes.get(i) + " " + arguments);
+        }
     }
 
     private static void startDriver(String language, String command) throws IOException {
@@ -219,10 +241,15 @@ class ClientScenariosTest {
             Process process = shell(script).redirectErrorStream(true).start();
             String output =
                     new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            assertThat(process.onExit().join().exitValue()).as(output).isZero();
+            assertThat(process.onExit().join().exitValue()).as("%s%n%s", script, output).isZero();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    private static void assertSucceedsOn(List<String> runtimes, String arguments) {
+        assertAll(
+                runtimes.stream().map(runtime -> () -> assertSucceeds(runtime + " " + arguments)));
     }
 
     /** A failed scenario must not leave its partition to the others. */
@@ -263,24 +290,26 @@ class ClientScenariosTest {
                 "inputs.js", "calls.js", "transport.js"
             })
     void aClientsOwnTestsPass(String program) {
-        assertSucceeds((program.endsWith(".py") ? "\"$PYTHON\" " : "node ") + program);
+        assertSucceedsOn(program.endsWith(".py") ? PYTHONS : NODE_RUNTIMES, program);
     }
 
     @Test
     void thePythonClientWorksAfterAFork() {
-        assertSucceeds("\"$PYTHON\" forks.py \"$NODES\" \"$SECURE\" \"$CA\" \"$TOKEN\"");
+        assertSucceedsOn(PYTHONS, "forks.py \"$NODES\" \"$SECURE\" \"$CA\" \"$TOKEN\"");
     }
 
     @Test
     void thePytestFixturesRunACluster() {
-        assertSucceeds("PATH=$CLIENTS/..:$PATH \"$PYTHON\" -m pytest -q test_fixture.py");
+        assertSucceeds(
+                "PATH=$CLIENTS/..:$PATH " + PYTHONS.getLast() + " -m pytest -q test_fixture.py");
     }
 
     @Test
     void theTypeScriptClientLoadsUnderCommonJs() {
-        assertSucceeds(
+        assertSucceedsOn(
+                NODE_RUNTIMES,
                 """
-                node --no-experimental-require-module --input-type=commonjs \\
+                --no-experimental-require-module --input-type=commonjs \\
                     -e 'new (require("coterie-client").Coterie)([process.env.NODE1])'
                 """);
     }

@@ -43,7 +43,7 @@ final class ScenarioClient implements AutoCloseable {
     }
 
     void beginScenario() throws Exception {
-        variables.put("BUCKET", language + ++scenarios);
+        variables.put("BUCKET", language + "." + ++scenarios);
         check("connect $NODES");
         check("use $BUCKET");
     }
