@@ -21,6 +21,7 @@ from ._transport import Transport
 T = TypeVar("T")
 
 _thread = local()
+_IDLE_TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 
 
 def run(coroutine: Coroutine[Any, Any, T]) -> T:
@@ -106,6 +107,15 @@ class _MustConnect(Exception):
     """Nothing can interrupt a name lookup or a connect, so the calling thread leaves them to another."""
 
 
+def _clear_tls_errors() -> None:
+    """Empties this thread's OpenSSL error queue, as a side effect of creating a TLS object.
+
+    Python 3.13 and later leave a broken socket's error there, and report it for the thread's other TLS sockets:
+    https://github.com/python/cpython/issues/148594
+    """
+    _IDLE_TLS.wrap_bio(ssl.MemoryBIO(), ssl.MemoryBIO(), server_hostname="unused")
+
+
 class _BlockingIO:
     def __init__(self, tls: ssl.SSLContext) -> None:
         self._pool = Pool(lambda: httpx.HTTPTransport(verify=tls, trust_env=False))
@@ -148,6 +158,8 @@ class _BlockingIO:
                 raise  # also what a signal handler has raised
             exchange.outcome = error
         finally:
+            if request.url.scheme == "https":
+                _clear_tls_errors()  # also after a response, because httpx ignores a failed upload
             for surplus in self._pool.put_back(connection, exchange):
                 surplus.transport.close()
 

@@ -1,6 +1,7 @@
-"""Tests both kinds of I/O against mock nodes in this process."""
+"""Tests both kinds of I/O against mock nodes in this process. CA, CERT and KEY name the files for TLS."""
 
 import asyncio
+import os
 import signal
 import socket
 import ssl
@@ -11,7 +12,7 @@ from contextlib import suppress
 from contextvars import ContextVar
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from queue import Queue
-from threading import Semaphore, Thread, get_ident
+from threading import Event, Semaphore, Thread, get_ident
 from time import monotonic
 from typing import Any
 from unittest import IsolatedAsyncioTestCase, main
@@ -27,6 +28,7 @@ from coterie._transport import Request, Transport
 
 TIMEOUT = 600  # longer than the alarm, so no test can pass by waiting for it
 TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+TLS.load_verify_locations(os.environ["CA"])
 CALLER = ContextVar("caller", default="")
 
 
@@ -35,9 +37,13 @@ class MockNode(ThreadingHTTPServer):
 
     request_queue_size = 2 * MAX_IDLE_PER_NODE
 
-    def __init__(self, holds: str = "/held") -> None:
+    def __init__(self, holds: str = "/held", scheme: str = "http") -> None:
         super().__init__(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{self.server_port}"
+        self.url = f"{scheme}://127.0.0.1:{self.server_port}"
+        if scheme == "https":
+            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            tls.load_cert_chain(os.environ["CERT"], os.environ["KEY"])
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.holds = holds
         self.health = b"healthy"
         self.held, self.hung_up = Semaphore(0), Semaphore(0)
@@ -51,6 +57,8 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         if self.path.endswith(self.server.holds):
             self.server.held.release()
+            if self.path.endswith("/frozen"):
+                Event().wait()  # does not even react to the end of the connection
             with suppress(OSError):
                 self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf")
                 self.rfile.read()
@@ -96,6 +104,16 @@ class Shared:
             await self.warm_up(slow := MockNode("/k"), fast := MockNode())
             self.assertEqual((await self.send(request("GET"))).url.port, fast.server_port)
             await asyncio.to_thread(slow.hung_up.acquire)
+
+        async def test_an_aborted_tls_connection_spares_the_others_of_its_thread(self) -> None:
+            await self.warm_up(MockNode("/frozen", "https"), other := MockNode(scheme="https"))
+            connection = socket.create_connection(("127.0.0.1", other.server_port))
+            idle = self.enterContext(TLS.wrap_socket(connection, server_hostname="127.0.0.1"))
+            idle.sendall(b"GET / HTTP/1.1\r\n\r\n")
+            idle.recv()  # also receives the session tickets, which would clear an error
+            idle.setblocking(False)
+            await self.send(request("GET", "frozen"))
+            self.assertRaises(ssl.SSLWantReadError, idle.recv)
 
         async def test_a_deadline_ends_a_call_and_tells_whether_it_was_sent(self) -> None:
             await self.warm_up(MockNode())
