@@ -11,7 +11,7 @@ import httpx
 
 from ._documents import Document, parse
 from ._errors import RETRIABLE, CoterieError, problem
-from ._keys import AsyncKeys, latest, partial_write
+from ._keys import AsyncKeys, latest
 from ._sender import OVERWRITE, RETRY_AFTER, Sender
 from ._values import Versioned
 
@@ -61,7 +61,7 @@ class Item:
     def record(self, line: bytes, was_resent: bool) -> None:
         entry, result = parse(line, "status", True), self.result
         if entry.get("partial"):
-            raise partial_write()
+            self.bucket._check_partial(entry.get("partialRead"), is_delete=self.value is None)
         if "problem" in entry and not (self.is_read and entry["status"] == 404 and "key" in entry):
             raise problem(httpx.Response(entry["status"], json=entry["problem"]), self.is_read, False)
         result.resent = not self.is_read and (was_resent or self.is_unknown())
@@ -72,7 +72,8 @@ class Item:
                 listener()
 
     def _written(self, entry: Document) -> Versioned[Any]:
-        return Versioned(self.result.key, self.value, entry.get("context"), latest([entry.get("expiresAt")]))
+        expires_at = latest([entry.get("expiresAt")])
+        return Versioned(self.result.key, self.value, entry.get("context"), expires_at, entry.get("partial", False))
 
 
 async def send_batch(client: Sender, items: list[Item]) -> None:

@@ -31,7 +31,8 @@ Replicas = int | Literal["one", "quorum", "all"]
 class Options:
     """The consistency of ordinary keys and maps. The defaults are the bucket's properties.
 
-    With `resend=False`, a write whose outcome is unknown fails instead of being sent again.
+    With `resend=False`, a write whose outcome is unknown fails instead of being sent again. With
+    `fail_on_partial=True`, an overwrite or a delete fails instead of returning a result with `partial`.
     """
 
     n: int | None = None
@@ -40,6 +41,7 @@ class Options:
     quorum: Literal["sloppy", "strict", "local"] | None = None
     session: bool = False
     resend: bool = True
+    fail_on_partial: bool = False
 
     def _headers(self) -> dict[str, str]:
         values = dict(N=self.n, R=self.r, W=self.w, Quorum=self.quorum, Consistency="session" if self.session else None)
@@ -229,7 +231,8 @@ class AsyncCoterie:
 
     def _ordinary(self, options: Options) -> Sender:
         require("options", options, Options, "an Options")
-        return replace(self._sender.with_headers(options._headers()), may_resend=options.resend)
+        sender = self._sender.with_headers(options._headers())
+        return replace(sender, may_resend=options.resend, fails_on_partial=options.fail_on_partial)
 
     def _strong(self) -> Sender:
         return self._sender.without(*CONSISTENCY)

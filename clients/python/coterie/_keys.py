@@ -47,7 +47,7 @@ def latest(times: list[str | None]) -> datetime | None:
     return max(datetime.fromisoformat(time) for time in times if time) if times and all(times) else None
 
 
-def partial_write() -> CoterieError:
+def _partial_write() -> CoterieError:
     return CoterieError("partial", "the write was stored, but earlier values may remain", 204, True)
 
 
@@ -285,7 +285,8 @@ class AsyncKeys(ABC, Generic[T]):
     def _written(self, key: str, value: T | None, response: httpx.Response | None) -> Versioned[T]:
         if response is None:
             return Versioned(key)
-        return Versioned(key, value, self._version(response), latest([response.headers.get("Coterie-Expires")]))
+        expires_at = latest([response.headers.get("Coterie-Expires")])
+        return Versioned(key, value, self._version(response), expires_at, "Coterie-Partial" in response.headers)
 
     async def _replace(self, write: Write, version: str | None) -> httpx.Response | None:
         if not version and write.method == "DELETE":
@@ -298,36 +299,45 @@ class AsyncKeys(ABC, Generic[T]):
         response = await sender.send("GET", "/v1/buckets/" + escape(self.name))
         return bool(parse(response.content, "conflict")["conflict"] == "siblings")
 
-    async def _read_before_write(self, key: str, sender: Sender) -> httpx.Response | None:
-        """Returns None unless R primaries responded. The node then does the read, and the write is not resent."""
+    async def _read_before_write(self, key: str, sender: Sender) -> tuple[str | None, str | None]:
+        """Returns the context, and the read's `Coterie-Partial-Read` unless R primaries responded.
+
+        After a partial read, the node reads again, and the write is not resent.
+        """
         try:
             read = await sender.send("HEAD", self._target(key))
         except CoterieError as error:
             if not error.status:
                 raise
-            return None
+            return None, "no-quorum"
         primaries = sum("(" not in node for node in read.headers.get("Coterie-Replicas", "").split(","))
-        return read if primaries >= int(read.headers.get("Coterie-Quorum-Met", "0").split("/")[-1]) else None
+        if primaries >= int(read.headers.get("Coterie-Quorum-Met", "0").split("/")[-1]):
+            return self._version(read), None
+        return None, "some-primaries" if primaries else "only-fallbacks"
 
     async def _replace_all(self, write: Write) -> httpx.Response | None:
         """Reads the context first, because only a write with a context can be resent."""
-        response = None
-        read = await self._read_before_write(write.key, self._sender)
-        if read is not None:
+        context, partial_read = await self._read_before_write(write.key, self._sender)
+        if not partial_read:
             try:
-                if (response := await self._replace(write, self._version(read))) is None:
-                    return None
+                return await self._replace(write, context)
             except ConflictError as error:
                 # Concurrent overwrites can reach the sibling limit, which the node's own overwrite cannot.
                 if error.may_have_applied:
                     raise
-        if response is None:
-            response = await self._send(write, {OVERWRITE: "true"}, False)
-            if OVERWRITE.lower() in response.headers.get("Coterie-Ignored", "").lower():
-                raise partial_write()
+        response = await self._send(write, {OVERWRITE: "true"}, False)
+        if OVERWRITE.lower() in response.headers.get("Coterie-Ignored", "").lower():
+            raise _partial_write()
         if "Coterie-Partial" in response.headers:
-            raise partial_write()
+            # A node before 0.7.0 does not describe its read, so the client's read stands for it.
+            self._check_partial(response.headers.get("Coterie-Partial-Read", partial_read), write.method == "DELETE")
         return response
+
+    def _check_partial(self, read: str | None, is_delete: bool) -> None:
+        """Without a primary, an overwrite at worst leaves a sibling, but a delete may have removed nothing."""
+        suffices = read == "some-primaries" or (read == "only-fallbacks" and not is_delete)
+        if self._sender.fails_on_partial or not suffices:
+            raise _partial_write()
 
 
 def _bounds(**keys: str | None) -> Document:

@@ -76,11 +76,11 @@ class AsyncMapBucket(AsyncKeys[MapValue]):
         resend = bool(once)
         if once and not seen and any(removals.values()):
             # Without a context, an attempt that a frozen node runs late would remove newer additions.
-            read = await self._read_before_write(key, sender.without("Coterie-R"))
-            if read is None:
+            context, partial_read = await self._read_before_write(key, sender.without("Coterie-R"))
+            if partial_read:
                 resend = False
             else:
-                update.limit_removals(self._version(read))
+                update.limit_removals(context)
         if update.is_needed:
             headers |= {name: value for name, value in ((REQUEST_ID, update.id), (CONTEXT, update.context)) if value}
             await sender.send("POST", target, headers, JSON.encode(update.changes), resend)

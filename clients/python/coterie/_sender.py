@@ -33,6 +33,7 @@ class Sender:
     deadline: float | None = None
     may_resend: bool = True
     on_resend: tuple[Callable[[], None], ...] = ()
+    fails_on_partial: bool = False
 
     def within(self, timeout: Duration | None) -> "Sender":
         return self if timeout is None else replace(self, deadline=monotonic() + seconds("timeout", timeout))

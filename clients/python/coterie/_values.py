@@ -26,12 +26,16 @@ BYTES: Codec[bytes] = Codec("application/octet-stream", lambda value: memoryview
 
 @dataclass(frozen=True)
 class Versioned(Generic[T]):
-    """What a read or write saw. `value` is None for a missing key. An ordinary key's `version` is its context."""
+    """What a read or write saw. `value` is None for a missing key. An ordinary key's `version` is its context.
+
+    `partial` marks an overwrite or a delete that has read too few primaries, so that earlier values may reappear.
+    """
 
     key: str
     value: T | None = None
     version: str | None = None
     expires_at: datetime | None = None
+    partial: bool = False
 
 
 @dataclass(frozen=True)

@@ -56,7 +56,9 @@ class Driver:
 
     def use(self, name: str, settings: dict[str, Any]) -> None:
         self.expires = timedelta(seconds=int(settings.pop("ttl"))) if "ttl" in settings else None
-        options = Options(resend=settings.pop("resend", "") != "false", **settings)
+        options = Options(
+            resend=not settings.pop("resend", ""), fail_on_partial=bool(settings.pop("partial", "")), **settings
+        )
         self.lists = self.client.bucket(name, lambda a, b: sorted({*a, *b}), options=options)
         self.texts = self.client.bucket(name, lambda a, b: "|".join(sorted([a, b])), codec=TEXT)
         self.strong = self.client.strong_bucket(name)
@@ -76,6 +78,8 @@ class Driver:
         self.bucket = self.strong if verb.startswith("strong-") else self.lists
         for steps in self.key_step, self.map_step, self.bucket_step, self.lasting_step:
             if (result := await steps(verb.removeprefix("strong-"), key, list(words))) is not NotImplemented:
+                if isinstance(result, Versioned) and result.partial:
+                    return "partial"
                 return str(result).lower() if isinstance(result, int) else result if isinstance(result, str) else "ok"
         raise NotImplementedError(verb)
 
@@ -211,7 +215,7 @@ class Driver:
         for request, result in zip(requests, await done(batch.send())):
             try:
                 entry = result.get()
-                yield self.see(entry) if request.startswith("get:") else "ok"
+                yield self.see(entry) if request.startswith("get:") else "partial" if entry.partial else "ok"
             except CoterieError as error:
                 yield describe(error)
 

@@ -26,7 +26,7 @@ export interface BatchResult {
 
 /** @internal */
 export interface Item {
-  bucket: Pick<Keys<unknown>, "name" | "scope" | "mayResend" | "onResend">;
+  bucket: Pick<Keys<unknown>, "name" | "scope" | "mayResend" | "onResend" | "acceptsPartial">;
   key: string;
   /** The bucket and the key. */
   id: string;
@@ -38,9 +38,13 @@ export interface Item {
   base64?: string;
 }
 
-interface Line extends Entry {
-  status: number;
+interface Success extends Entry {
   partial?: boolean;
+}
+
+interface Line extends Success {
+  status: number;
+  partialRead?: string;
   problem?: Record<string, unknown>;
 }
 
@@ -97,7 +101,7 @@ export class BatchSender {
   }
 
   /** A failure does not undo an earlier attempt whose outcome is unknown. */
-  private store(item: Item, outcome: Entry | CoterieError, wasPartResent: boolean): void {
+  private store(item: Item, outcome: Success | CoterieError, wasPartResent: boolean): void {
     const resent = !item.isRead && (wasPartResent || this.isUnknown(item));
     if (resent) item.bucket.onResend();
     this.results.set(
@@ -152,11 +156,11 @@ function* split(items: Item[]): Generator<Item[]> {
   if (part.length > 0) yield part;
 }
 
-function parseLine({ isRead }: Item, source = ""): Entry | CoterieError {
+function parseLine({ bucket, isRead, base64 }: Item, source = ""): Success | CoterieError {
   try {
     const line = parseDocument<Line>(source);
     if (!Number.isInteger(line.status)) throw new SyntaxError("a result has no status");
-    if (line.partial) return partialWrite();
+    if (line.partial && !bucket.acceptsPartial(line.partialRead, base64 === undefined)) return partialWrite();
     const isMissing = isRead && line.status === 404 && line.key !== undefined;
     return line.status <= 300 || isMissing ? line : problem(line.status, line.problem ?? {}, isRead, false);
   } catch (cause) {
@@ -166,7 +170,7 @@ function parseLine({ isRead }: Item, source = ""): Entry | CoterieError {
 
 function resultOf(
   { bucket: { name }, key, base64 }: Item,
-  outcome: Entry | CoterieError,
+  outcome: Success | CoterieError,
   resent: boolean,
 ): BatchResult {
   return {
@@ -177,7 +181,7 @@ function resultOf(
       if (bucket?.name !== name) throw invalid("the bucket", bucket?.name ?? bucket, `the bucket object of '${name}'`);
       if (outcome instanceof CoterieError) throw outcome;
       const siblings = base64 === undefined ? siblingsOf(outcome) : [{ base64, expiresAt: outcome.expiresAt }];
-      return bucket.merged(key, siblings, outcome.context);
+      return Object.assign(bucket.merged(key, siblings, outcome.context), outcome.partial ? { partial: true } : {});
     },
   };
 }

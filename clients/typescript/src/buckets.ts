@@ -3,7 +3,7 @@ import { invalid, nonEmpty, requireFunction } from "./arguments.js";
 import { CoterieError } from "./errors.js";
 import { type Expiry, expiryFields, splitExpiry, type WriteOptions } from "./expiry.js";
 import type { HeaderFields, Reply } from "./http.js";
-import { Keys, REQUEST_ID, requireVersioned, type Versioned } from "./keys.js";
+import { Keys, REQUEST_ID, requireVersioned, type Versioned, type WritePolicy } from "./keys.js";
 import { inexactIn } from "./numbers.js";
 import type { Scope } from "./scope.js";
 import type { Request } from "./transport.js";
@@ -13,11 +13,11 @@ abstract class Values<T> extends Keys<T> {
   constructor(
     scope: Scope,
     name: string,
-    allowsResends: boolean,
+    policy: WritePolicy,
     private readonly codec: Codec<T>,
     merge?: (first: T, second: T) => T,
   ) {
-    super(scope, name, allowsResends, merge);
+    super(scope, name, policy, merge);
     if (!codec?.decode && !codec?.encode) throw invalid("codec", codec, "json(), text, bytes or a Codec");
   }
 

@@ -41,6 +41,8 @@ export interface Options {
   session?: boolean;
   /** If false, a write whose outcome is unknown fails instead of being sent again. */
   resend?: boolean;
+  /** If true, an overwrite or a delete fails instead of returning a result with `partial`. */
+  failOnPartial?: boolean;
 }
 
 /** The defaults for all requests to a bucket. */
@@ -122,21 +124,21 @@ export class Coterie {
   /** Ordinary keys. `merge` combines two siblings, with the same result in any order and when repeated. */
   bucket<T>(name: string, merge: (first: T, second: T) => T, options: Options & { codec?: Codec<T> } = {}): Bucket<T> {
     if (typeof merge !== "function") throw new TypeError(`the bucket '${name}' needs a merge function`);
-    const { codec = json<T>(), resend = true, ...others } = record(options);
-    return new Bucket(this.scope.with(headersOf(others)), name, resend, codec, merge);
+    const { codec = json<T>(), resend = true, failOnPartial, ...others } = record(options);
+    return new Bucket(this.scope.with(headersOf(others)), name, { resend, failOnPartial }, codec, merge);
   }
 
   /** Maps, which need no merge function. */
   maps(name: string, options: Options = {}): MapBucket {
-    const { resend = true, ...others } = record(options);
-    return new MapBucket(this.scope.with(headersOf(others)), name, resend);
+    const { resend = true, failOnPartial, ...others } = record(options);
+    return new MapBucket(this.scope.with(headersOf(others)), name, { resend, failOnPartial });
   }
 
   /** Strong keys, with compare-and-set. */
   strongBucket<T>(name: string, options: { codec?: Codec<T> } = {}): StrongBucket<T> {
     const { codec = json<T>(), ...unknown } = record(options);
     rejectUnknown(unknown);
-    return new StrongBucket(this.scope, name, true, codec);
+    return new StrongBucket(this.scope, name, { resend: true }, codec);
   }
 
   /** Starts a batch of any size. Each request has the options of its bucket. */

@@ -19,6 +19,14 @@ export interface Versioned<T> {
   readonly value?: T;
   readonly version?: string;
   readonly expiresAt?: Date;
+  /** An overwrite or a delete has read too few primaries, so earlier values may reappear. */
+  readonly partial?: boolean;
+}
+
+/** The options of a bucket that are not headers. */
+export interface WritePolicy {
+  resend: boolean;
+  failOnPartial?: boolean;
 }
 
 /** If `resent` is true, a write's earlier attempt may take effect too, even after later writes or a delete. */
@@ -45,6 +53,7 @@ export interface ChangePage<T> {
 export const CONTEXT = "coterie-context";
 export const OVERWRITE = "coterie-overwrite";
 export const REQUEST_ID = "coterie-request-id";
+const PARTIAL = "coterie-partial";
 const LONG_POLL_MS = 30_000;
 
 export const isVersioned = <T>(value: string | Versioned<T>): value is Versioned<T> =>
@@ -72,7 +81,7 @@ export abstract class Keys<T> {
   constructor(
     scope: Scope,
     readonly name: string,
-    private readonly allowsResends: boolean,
+    private readonly policy: WritePolicy,
     private readonly merge?: (first: T, second: T) => T,
   ) {
     this.scope = scope;
@@ -255,7 +264,7 @@ export abstract class Keys<T> {
     return scope.send({
       ...write,
       headers: { ...write.headers, ...headers },
-      resend: this.allowsResends && resend,
+      resend: this.policy.resend && resend,
       onResend: this.onResend,
     });
   }
@@ -263,7 +272,7 @@ export abstract class Keys<T> {
   protected written(key: string, value: T | undefined, reply: Reply | undefined): Versioned<T> {
     if (!reply) return { key };
     const expiresAt = latestExpiry([{ expiresAt: reply.headers["coterie-expires"] }]);
-    return { key, value, version: this.version(reply), expiresAt };
+    return { key, value, version: this.version(reply), expiresAt, ...(reply.headers[PARTIAL] && { partial: true }) };
   }
 
   protected async replace(scope: Scope, write: Request, version?: string): Promise<Reply | undefined> {
@@ -277,33 +286,42 @@ export abstract class Keys<T> {
   async mayResend(scope: Scope): Promise<boolean> {
     // The write holds a connection, so waiting for another one could deadlock.
     const read = { method: "GET", target: `/v1/buckets/${this.escapedName}`, waitMs: 0 };
-    return this.allowsResends && (await scope.json<{ conflict: string }>(read, "conflict")).conflict === "siblings";
+    return this.policy.resend && (await scope.json<{ conflict: string }>(read, "conflict")).conflict === "siblings";
   }
 
-  /** Returns nothing unless R primaries responded. The node then does the read, and the write is not resent. */
-  protected async readBeforeWrite(scope: Scope, target: string): Promise<Reply | undefined> {
+  /** Returns `partialRead` unless R primaries responded. The node then reads again, and the write is not resent. */
+  protected async readBeforeWrite(scope: Scope, target: string): Promise<{ context?: string; partialRead?: string }> {
     try {
       const read = await scope.send({ method: "HEAD", target, mayBeMissing: true });
       const primaries = (read.headers["coterie-replicas"] ?? "").split(",").filter((node) => !node.includes("("));
-      return primaries.length < Number(read.headers["coterie-quorum-met"]?.split("/")[1]) ? undefined : read;
+      return primaries.length < Number(read.headers["coterie-quorum-met"]?.split("/")[1])
+        ? { partialRead: primaries.length > 0 ? "some-primaries" : "only-fallbacks" }
+        : { context: this.version(read) };
     } catch (error) {
-      if (error instanceof CoterieError && error.status) return undefined;
+      if (error instanceof CoterieError && error.status) return { partialRead: "no-quorum" };
       throw error;
     }
   }
 
   /** Reads the context first, because only a write with a context can be resent. */
   protected async replaceAll(scope: Scope, write: Request): Promise<Reply | undefined> {
-    const read = await this.readBeforeWrite(scope, write.target);
+    const { context, partialRead } = await this.readBeforeWrite(scope, write.target);
     try {
-      if (read) return await this.replace(scope, write, this.version(read));
+      if (!partialRead) return await this.replace(scope, write, context);
     } catch (error) {
       // Concurrent overwrites can reach the sibling limit, which the node's own overwrite cannot.
       if (!(error instanceof ConflictError) || error.mayHaveApplied) throw error;
     }
     const reply = await this.send(scope, write, { [OVERWRITE]: "true" }, false);
-    if (reply.headers["coterie-partial"] || /overwrite/i.test(reply.headers["coterie-ignored"] ?? ""))
-      throw partialWrite();
+    if (/overwrite/i.test(reply.headers["coterie-ignored"] ?? "")) throw partialWrite();
+    // A node before 0.7.0 does not describe its read, so the client's read stands for it.
+    const read = reply.headers["coterie-partial-read"] ?? partialRead;
+    if (reply.headers[PARTIAL] && !this.acceptsPartial(read, write.method === "DELETE")) throw partialWrite();
     return reply;
+  }
+
+  /** @internal Without a primary, an overwrite at worst leaves a sibling, but a delete may have removed nothing. */
+  acceptsPartial(read: string | undefined, isDelete: boolean): boolean {
+    return !this.policy.failOnPartial && (read === "some-primaries" || (read === "only-fallbacks" && !isDelete));
   }
 }

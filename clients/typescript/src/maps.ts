@@ -69,8 +69,8 @@ export class MapBucket extends Keys<MapValue> {
     if (id && !seen && (changes.remove || changes.disable || changes.clear)) {
       // Without a context, an attempt that a frozen node runs late would remove newer additions.
       const read = await this.readBeforeWrite(scope.without("coterie-r"), target);
-      context = read && this.version(read);
-      if (!read) resend = false;
+      context = read.context;
+      if (read.partialRead) resend = false;
       else if (!context) write = request(effectiveChanges(changes, { key }));
     }
     if (id) headers[REQUEST_ID] = id;

@@ -31,6 +31,8 @@ function see(entry: Entry): string {
 
 const show = (entries: Entry[]) => entries.map((entry) => `${entry.key}=${see(entry)}`).join(", ");
 
+const success = (entry?: Entry) => (entry?.partial ? "partial" : "ok");
+
 function describe(error: unknown): string {
   if (!(error instanceof CoterieError)) throw error;
   console.error(error.message);
@@ -61,7 +63,7 @@ function buckets(verb: string) {
 }
 
 async function run(verb = "", key = "", ...words: string[]): Promise<unknown> {
-  const { ttl, ...settings } = Object.fromEntries(words.map((word) => word.split(/=(.*)/)));
+  const { ttl, partial, ...settings } = Object.fromEntries(words.map((word) => word.split(/=(.*)/)));
   if (verb === "connect") {
     const { token, region, failover, header, attempts = 5, timeout = 60 } = settings;
     // With one connection, concurrent requests are queued, and a lookup that joined the queue would deadlock.
@@ -79,7 +81,7 @@ async function run(verb = "", key = "", ...words: string[]): Promise<unknown> {
   if (verb === "use") {
     [name, options, expiry] = [
       key,
-      { ...settings, resend: settings.resend ? false : undefined },
+      { ...settings, resend: settings.resend ? false : undefined, failOnPartial: partial && true },
       ttl ? { ttl: `${ttl}s` } : {},
     ];
     return;
@@ -197,7 +199,7 @@ async function runBatch(requests: string[][]): Promise<string> {
   const outcomes = (await batch.send()).map((result, index) => {
     try {
       const entry = result.get(lists);
-      return requests[index]?.[0] === "get" ? see(entry) : "ok";
+      return requests[index]?.[0] === "get" ? see(entry) : success(entry);
     } catch (error) {
       return describe(error);
     }
@@ -237,5 +239,5 @@ async function lastingRequest(verb: string, key: string, words: string[]): Promi
 
 for await (const line of createInterface({ input: process.stdin })) {
   const result = await run(...line.split(" ")).catch(describe);
-  console.log(typeof result === "string" ? result : "ok");
+  console.log(typeof result === "string" ? result : success(result as Entry | undefined));
 }

@@ -181,13 +181,14 @@ public final class Batch {
         private final @Nullable String context;
         private final @Nullable CoterieException failure;
         private final boolean resent;
+        private final boolean isPartial;
 
         Result(
                 Item item,
                 List<byte[]> values,
                 @Nullable String context,
                 @Nullable CoterieException failure) {
-            this(item, values, context, failure, false);
+            this(item, values, context, failure, false, false);
         }
 
         private Result(
@@ -195,18 +196,24 @@ public final class Batch {
                 List<byte[]> values,
                 @Nullable String context,
                 @Nullable CoterieException failure,
-                boolean resent) {
+                boolean resent,
+                boolean isPartial) {
             this.item = item;
             this.values = values;
             this.context = context;
             this.failure = failure;
             this.resent = resent;
+            this.isPartial = isPartial;
+        }
+
+        Result asPartial() {
+            return new Result(item, values, context, failure, resent, true);
         }
 
         /** A failure does not undo the earlier attempt, whose outcome is unknown. */
         Result afterResend() {
             return failure == null
-                    ? new Result(item, values, context, null, true)
+                    ? new Result(item, values, context, null, true, isPartial)
                     : new Result(item, values, context, failure.asUnknown());
         }
 
@@ -241,7 +248,8 @@ public final class Batch {
                                 + "'");
             }
             requireSuccess();
-            return bucket.mergeSiblings(item.key(), values.stream(), context);
+            return bucket.mergeSiblings(item.key(), values.stream(), context)
+                    .markPartialIf(isPartial);
         }
 
         /** Like {@link #get(Bucket)}, for the read of a map. */

@@ -214,10 +214,12 @@ final class BatchSender {
                 .thenApply(mayResend -> selectRetries(part, mayResend));
     }
 
-    private static Result parseResult(Item item, byte[] line) throws IOException {
+    private Result parseResult(Item item, byte[] line) throws IOException {
         int status = 0;
         String context = null;
         JsonNode problem = null;
+        boolean isPartial = false;
+        String partialRead = null;
         try (JsonParser parser = DocumentCodec.JSON.createParser(line)) {
             parser.nextToken();
             while (parser.nextToken() == JsonToken.FIELD_NAME) {
@@ -225,9 +227,8 @@ final class BatchSender {
                 parser.nextToken();
                 switch (name) {
                     case "status" -> status = parser.getIntValue();
-                    case "partial" -> {
-                        return new Result(item, List.of(), null, CoterieException.partial());
-                    }
+                    case "partial" -> isPartial = parser.getValueAsBoolean();
+                    case "partialRead" -> partialRead = parser.getText();
                     case "context" -> context = parser.getText();
                     case "problem" -> problem = parser.readValueAsTree();
                     default -> parser.skipChildren();
@@ -245,7 +246,11 @@ final class BatchSender {
                     null,
                     CoterieException.of(status, problem, item.isRead(), false));
         }
-        return new Result(item, values(item.value(), line), context, null);
+        if (isPartial && !client.acceptsPartial(partialRead, item.value() == null)) {
+            return new Result(item, List.of(), null, CoterieException.partial());
+        }
+        Result result = new Result(item, values(item.value(), line), context, null);
+        return isPartial ? result.asPartial() : result;
     }
 
     private static List<byte[]> values(byte @Nullable [] writtenValue, byte[] line) {

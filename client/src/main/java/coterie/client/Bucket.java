@@ -192,30 +192,34 @@ public final class Bucket<T> {
     }
 
     /**
-     * Replaces the values that a read would return. A concurrent write may remain as a sibling. It
-     * fails with the code {@code partial} if the value was stored, but too few primaries were read.
+     * Replaces the values that a read would return. A concurrent write may remain as a sibling. If
+     * fallbacks were read in place of primaries, the result is {@linkplain Versioned#isPartial
+     * partial}. If fewer than R nodes were read, the value is stored, but the call fails with the
+     * code {@code partial}.
      */
     public CompletableFuture<Versioned<T>> overwrite(String key, T value) {
         return replaceAll(
                         expiry.addTo(request("PUT", key))
                                 .withBody(codec.contentType(), codec.encode(value)))
                 .thenApply(response ->
-                        new Versioned<>(
-                                key,
-                                Optional.of(value),
-                                requireAllReplaced(expiry.requireExpiryApplied(response))));
+                        replaced(key, Optional.of(value), expiry.requireExpiryApplied(response)));
     }
 
-    /** Deletes the values that a read would return. It fails like {@link #overwrite}. */
+    /**
+     * Deletes the values that a read would return. It is partial or fails like {@link #overwrite},
+     * and also fails if no primary was read.
+     */
     public CompletableFuture<Versioned<T>> delete(String key) {
         return replaceAll(request("DELETE", key))
                 .thenApply(response ->
-                        new Versioned<>(
-                                key,
-                                Optional.empty(),
-                                response.isMissingKey()
-                                        ? null
-                                        : requireAllReplaced(response.successful())));
+                        response.isMissingKey()
+                                ? new Versioned<>(key, Optional.empty(), null)
+                                : replaced(key, Optional.empty(), response.successful()));
+    }
+
+    private Versioned<T> replaced(String key, Optional<T> value, Response response) {
+        return new Versioned<>(key, value, response.header(CONTEXT_HEADER))
+                .markPartialIf(response.isPartial());
     }
 
     /**
@@ -224,14 +228,14 @@ public final class Bucket<T> {
      * incomplete, because a write needs only W, and reports whether the result is partial.
      */
     private CompletableFuture<Response> replaceAll(Request write) {
-        Request blind = write.with(OVERWRITE_HEADER, "true");
         if (!client.resendsWrites()) {
-            return client.send(blind);
+            return replaceAtNode(write, null);
         }
         return client.send(Request.of("HEAD", write.target()))
                 .thenCompose(read -> {
-                    if (!read.isCompleteRead()) {
-                        return client.send(blind);
+                    String partialRead = read.partialRead();
+                    if (partialRead != null) {
+                        return replaceAtNode(write, partialRead);
                     }
                     String context = read.header(CONTEXT_HEADER);
                     if (context != null) {
@@ -241,7 +245,7 @@ public final class Bucket<T> {
                                 .thenCompose(response ->
                                         response.status() == 409
                                                         && !response.earlierAttemptMayHaveApplied()
-                                                ? client.send(blind)
+                                                ? replaceAtNode(write, null)
                                                 : CompletableFuture.completedFuture(response));
                     }
                     return write.method().equals("DELETE")
@@ -250,17 +254,26 @@ public final class Bucket<T> {
                 });
     }
 
-    /**
-     * Returns the response's context. A node before 0.5.0 reports that it has ignored the header.
-     */
-    private static @Nullable String requireAllReplaced(Response response) {
-        if (response.header("Coterie-Partial") != null
-                || (response.wasRequestedWith(OVERWRITE_HEADER, "true")
-                        && response.header("Coterie-Ignored") != null
-                        && response.header("Coterie-Siblings") == null)) {
-            throw CoterieException.partial();
-        }
-        return response.header(CONTEXT_HEADER);
+    /** A node before 0.7.0 does not describe its read, so the client's read stands for it. */
+    private CompletableFuture<Response> replaceAtNode(Request write, @Nullable String clientRead) {
+        boolean isDelete = write.method().equals("DELETE");
+        return client.send(write.with(OVERWRITE_HEADER, "true"))
+                .thenApply(response -> {
+                    String nodeRead = response.header("Coterie-Partial-Read");
+                    String read = nodeRead == null ? clientRead : nodeRead;
+                    if (hasIgnoredOverwrite(response)
+                            || (response.isPartial() && !client.acceptsPartial(read, isDelete))) {
+                        throw CoterieException.partial();
+                    }
+                    return response;
+                });
+    }
+
+    /** A node before 0.5.0 reports that it has ignored the header. */
+    private static boolean hasIgnoredOverwrite(Response response) {
+        return response.status() < 300
+                && response.header("Coterie-Ignored") != null
+                && response.header("Coterie-Siblings") == null;
     }
 
     /** Deletes exactly the values of a previous read or write. Concurrent values remain. */

@@ -45,12 +45,15 @@ public final class Coterie implements AutoCloseable {
     private final Map<String, String> headers;
     private final Duration timeout;
     private final Resends resends;
+    private final boolean failsOnPartial;
 
     private Coterie(
             RequestDispatcher dispatcher,
             Map<String, String> headers,
             Duration timeout,
-            Resends resends) {
+            Resends resends,
+            boolean failsOnPartial) {
+        this.failsOnPartial = failsOnPartial;
         this.resends = resends;
         this.timeout = timeout;
         this.dispatcher = dispatcher;
@@ -228,13 +231,20 @@ public final class Coterie implements AutoCloseable {
                     new RequestDispatcher(urls, transport, routing, attempts, probesBeforeWrites),
                     headers,
                     timeout,
-                    Resends.DEFAULT);
+                    Resends.DEFAULT,
+                    false);
         }
     }
 
     /** Returns a view of this client whose requests have these options. */
     public Coterie with(Options options) {
-        Coterie view = options.allowsResends() ? this : withoutResends();
+        Coterie view =
+                new Coterie(
+                        dispatcher,
+                        headers,
+                        timeout,
+                        options.allowsResends() ? resends : resends.forbidden(),
+                        failsOnPartial || options.failsOnPartial());
         for (Map.Entry<String, String> header : options.headers().entrySet()) {
             view = view.with(header.getKey(), header.getValue());
         }
@@ -248,21 +258,22 @@ public final class Coterie implements AutoCloseable {
     public Coterie with(String header, String value) {
         Map<String, String> updated = copyOfHeaders();
         updated.put(header, Objects.requireNonNull(value, header + " is null"));
-        return new Coterie(dispatcher, updated, timeout, resends);
+        return new Coterie(dispatcher, updated, timeout, resends, failsOnPartial);
     }
 
     Coterie withoutResends() {
-        return new Coterie(dispatcher, headers, timeout, resends.forbidden());
+        return new Coterie(dispatcher, headers, timeout, resends.forbidden(), failsOnPartial);
     }
 
     Coterie reportingResendsTo(Runnable listener) {
-        return new Coterie(dispatcher, headers, timeout, resends.reportedTo(listener));
+        return new Coterie(
+                dispatcher, headers, timeout, resends.reportedTo(listener), failsOnPartial);
     }
 
     Coterie withoutHeaders(List<String> names) {
         Map<String, String> remaining = copyOfHeaders();
         names.forEach(remaining::remove);
-        return new Coterie(dispatcher, remaining, timeout, resends);
+        return new Coterie(dispatcher, remaining, timeout, resends, failsOnPartial);
     }
 
     private Map<String, String> copyOfHeaders() {
@@ -298,7 +309,7 @@ public final class Coterie implements AutoCloseable {
      * attempt}.
      */
     public Coterie withTimeout(Duration time) {
-        return new Coterie(dispatcher, headers, time, resends);
+        return new Coterie(dispatcher, headers, time, resends, failsOnPartial);
     }
 
     Duration timeout() {
@@ -319,7 +330,8 @@ public final class Coterie implements AutoCloseable {
      * addresses from {@code /v1/cluster}.
      */
     public Coterie at(String... addresses) {
-        return new Coterie(dispatcher.withAddresses(addresses), headers, timeout, resends);
+        return new Coterie(
+                dispatcher.withAddresses(addresses), headers, timeout, resends, failsOnPartial);
     }
 
     /**
@@ -431,6 +443,18 @@ public final class Coterie implements AutoCloseable {
 
     CompletableFuture<Response> send(Request request, Call.Plan plan) {
         return dispatcher.send(request.withDefaults(headers), timeout, plan, resends);
+    }
+
+    /**
+     * Without a primary, an overwrite at worst leaves a sibling, but a delete may have removed
+     * nothing.
+     *
+     * @param read a value of {@code Coterie-Partial-Read}, or null if it is unknown
+     */
+    boolean acceptsPartial(@Nullable String read, boolean isDelete) {
+        return !failsOnPartial
+                && (Response.SOME_PRIMARIES.equals(read)
+                        || (Response.ONLY_FALLBACKS.equals(read) && !isDelete));
     }
 
     boolean resendsWrites() {

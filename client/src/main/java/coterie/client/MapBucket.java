@@ -93,7 +93,7 @@ public final class MapBucket {
         return client.withoutHeaders(List.of("Coterie-R"))
                 .send(bucket.request("HEAD", key))
                 .thenCompose(read -> {
-                    if (!read.isCompleteRead()) {
+                    if (read.partialRead() != null) {
                         return send(client.withoutResends(), key, update);
                     }
                     update.limitRemovalsTo(read.header(Bucket.CONTEXT_HEADER));

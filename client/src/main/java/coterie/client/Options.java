@@ -17,7 +17,7 @@ import java.util.Map;
 public final class Options {
 
     /** Sets nothing. */
-    public static final Options DEFAULT = new Options(Map.of(), true);
+    public static final Options DEFAULT = new Options(Map.of(), true, false);
 
     static final String TIMEOUT_HEADER = "Coterie-Timeout-Ms";
 
@@ -26,10 +26,12 @@ public final class Options {
 
     private final Map<String, String> headers;
     private final boolean allowsResends;
+    private final boolean failsOnPartial;
 
-    private Options(Map<String, String> headers, boolean allowsResends) {
+    private Options(Map<String, String> headers, boolean allowsResends, boolean failsOnPartial) {
         this.headers = headers;
         this.allowsResends = allowsResends;
+        this.failsOnPartial = failsOnPartial;
     }
 
     /** Sets the number of replicas of each key, from 1 to 9. */
@@ -99,7 +101,15 @@ public final class Options {
      * with {@link CoterieException#mayHaveApplied}. A write that changed nothing is still retried.
      */
     public Options withoutResends() {
-        return new Options(headers, false);
+        return new Options(headers, false, failsOnPartial);
+    }
+
+    /**
+     * Makes an overwrite or a delete fail with the code {@code partial} instead of returning a
+     * {@linkplain Versioned#isPartial partial} result. The write is stored in either case.
+     */
+    public Options failOnPartial() {
+        return new Options(headers, allowsResends, true);
     }
 
     private static String formatReplicaCount(String name, int replicas) {
@@ -113,7 +123,7 @@ public final class Options {
     private Options with(String header, String value) {
         Map<String, String> updated = new LinkedHashMap<>(headers);
         updated.put(header, value);
-        return new Options(updated, allowsResends);
+        return new Options(updated, allowsResends, failsOnPartial);
     }
 
     Map<String, String> headers() {
@@ -124,8 +134,14 @@ public final class Options {
         return allowsResends;
     }
 
+    boolean failsOnPartial() {
+        return failsOnPartial;
+    }
+
     @Override
     public String toString() {
-        return headers + (allowsResends ? "" : " without resends");
+        return headers
+                + (allowsResends ? "" : " without resends")
+                + (failsOnPartial ? " failing on partial" : "");
     }
 }

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /** A node's HTTP response. Not thread-safe. */
 public final class Response {
 
+    static final String SOME_PRIMARIES = "some-primaries";
+    static final String ONLY_FALLBACKS = "only-fallbacks";
+
     private final HttpResponse<InputStream> httpResponse;
     private final Duration timeout;
     private final boolean isRead;
@@ -173,19 +176,28 @@ public final class Response {
     }
 
     /**
-     * Whether this read of a key, which may be missing, met R without fallbacks. They do not know
-     * what the primaries hold.
+     * Describes this read of a key, which may be missing, as {@code Coterie-Partial-Read} would.
+     * Returns null if it met R without fallbacks, which do not know what the primaries hold.
      */
-    boolean isCompleteRead() {
+    @Nullable String partialRead() {
         if (status() > 300 && !isMissingKey()) {
-            return false;
+            return "no-quorum";
         }
         String replicas = header("Coterie-Replicas");
         String met = header("Coterie-Quorum-Met");
-        return replicas == null
-                || met == null
-                || Stream.of(replicas.split(",", -1)).filter(node -> !node.contains("(")).count()
-                        >= Integer.parseInt(met.substring(met.indexOf('/') + 1));
+        if (replicas == null || met == null) {
+            return null;
+        }
+        long primaries =
+                Stream.of(replicas.split(",", -1)).filter(node -> !node.contains("(")).count();
+        if (primaries >= Integer.parseInt(met.substring(met.indexOf('/') + 1))) {
+            return null;
+        }
+        return primaries > 0 ? SOME_PRIMARIES : ONLY_FALLBACKS;
+    }
+
+    boolean isPartial() {
+        return header("Coterie-Partial") != null;
     }
 
     /** Like {@link #isAbsent}, for the response to a HEAD request, which has no body. */

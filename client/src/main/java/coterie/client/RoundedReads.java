@@ -2,15 +2,10 @@ package coterie.client;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.ref.ReferenceQueue;
-import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the reads in which a number was rounded, for as long as the application holds them, so
@@ -18,8 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RoundedReads {
 
-    private static final Map<Identity, String> ROUNDINGS = new ConcurrentHashMap<>();
-    private static final ReferenceQueue<Object> COLLECTED = new ReferenceQueue<>();
+    private static final WeakIdentityMap<String> ROUNDINGS = new WeakIdentityMap<>();
 
     private RoundedReads() {}
 
@@ -32,14 +26,11 @@ final class RoundedReads {
     }
 
     static void add(Versioned<?> read, String rounding) {
-        for (Object gone = COLLECTED.poll(); gone != null; gone = COLLECTED.poll()) {
-            ROUNDINGS.remove(gone);
-        }
-        ROUNDINGS.put(new Identity(read, COLLECTED), rounding);
+        ROUNDINGS.put(read, rounding);
     }
 
     static void requireExact(Versioned<?> read) {
-        String rounding = ROUNDINGS.get(new Identity(read, null));
+        String rounding = ROUNDINGS.get(read);
         if (rounding != null) {
             String message =
                     "cannot write back the value of '"
@@ -48,26 +39,6 @@ final class RoundedReads {
                             + rounding
                             + "; read the number as a BigDecimal, or the value as a JsonNode";
             throw new UncheckedIOException(message, new IOException(rounding));
-        }
-    }
-
-    /** A WeakHashMap would lose a read whose value the application modifies. */
-    private static final class Identity extends WeakReference<Object> {
-        private final int hash;
-
-        Identity(Object read, @Nullable ReferenceQueue<Object> queue) {
-            super(read, queue);
-            hash = System.identityHashCode(read);
-        }
-
-        @Override
-        public boolean equals(@Nullable Object other) {
-            return other instanceof Identity that && hash == that.hash && refersTo(that.get());
-        }
-
-        @Override
-        public int hashCode() {
-            return hash;
         }
     }
 }

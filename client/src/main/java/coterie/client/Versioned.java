@@ -1,5 +1,6 @@
 package coterie.client;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -9,4 +10,24 @@ import org.jspecify.annotations.Nullable;
  * @param version the context of an ordinary key or the version of a strong key, or null if there is
  *     none
  */
-public record Versioned<T>(String key, Optional<T> value, @Nullable String version) {}
+public record Versioned<T>(String key, Optional<T> value, @Nullable String version) {
+
+    /** Another component would break the record patterns of callers. */
+    private static final WeakIdentityMap<Boolean> PARTIAL = new WeakIdentityMap<>();
+
+    /**
+     * Whether this is the result of an overwrite or a delete that has read too few primaries, so
+     * that earlier values may reappear. Copies and {@link #equals} ignore it.
+     */
+    @JsonIgnore
+    public boolean isPartial() {
+        return PARTIAL.get(this) != null;
+    }
+
+    Versioned<T> markPartialIf(boolean isPartial) {
+        if (isPartial) {
+            PARTIAL.put(this, true);
+        }
+        return this;
+    }
+}

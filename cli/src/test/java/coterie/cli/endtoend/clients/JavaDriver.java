@@ -51,6 +51,7 @@ final class JavaDriver implements AutoCloseable {
 
     private final Coterie cartClient;
     private Coterie client;
+    private Coterie view;
     private Bucket<List<String>> lists;
     private Bucket<String> texts;
     private StrongBucket<List<String>> strong;
@@ -81,7 +82,9 @@ final class JavaDriver implements AutoCloseable {
                         case "use" -> use(key, settings(words));
                         default -> request(verb, key, words);
                     };
-            return result instanceof String || result instanceof Boolean ? result.toString() : "ok";
+            return result instanceof String || result instanceof Boolean
+                    ? result.toString()
+                    : success(result);
         } catch (CompletionException e) {
             System.err.println(step + " " + e.getCause());
             return switch (e.getCause()) {
@@ -91,6 +94,10 @@ final class JavaDriver implements AutoCloseable {
                 default -> throw e;
             };
         }
+    }
+
+    private static String success(@Nullable Object result) {
+        return result instanceof Versioned<?> written && written.isPartial() ? "partial" : "ok";
     }
 
     /** Java has one exception type, so the status stands for the other clients' types. */
@@ -150,10 +157,11 @@ final class JavaDriver implements AutoCloseable {
                         case "w" -> options.w(Integer.parseInt(setting.getValue()));
                         case "session" -> options.session();
                         case "resend" -> options.withoutResends();
+                        case "partial" -> options.failOnPartial();
                         default -> options;
                     };
         }
-        Coterie view = client.with(options);
+        view = client.with(options);
         lists =
                 view.bucket(
                         name,
@@ -284,7 +292,7 @@ final class JavaDriver implements AutoCloseable {
 
     /** Each request is "VERB:KEY" or "VERB:KEY:WORD". */
     private String batch(List<String> requests) {
-        Batch batch = client.batch();
+        Batch batch = view.batch();
         for (String request : requests) {
             String[] parts = request.split(":", -1);
             batch =
@@ -305,7 +313,10 @@ final class JavaDriver implements AutoCloseable {
         try {
             return result.failure()
                     .map(JavaDriver::describe)
-                    .orElseGet(() -> request.startsWith("get:") ? see(result.get(lists)) : "ok");
+                    .orElseGet(() ->
+                            request.startsWith("get:")
+                                    ? see(result.get(lists))
+                                    : success(result.get(lists)));
         } catch (UncheckedIOException e) {
             return UNDECODABLE;
         }

@@ -114,10 +114,10 @@ final class ScriptedNodes implements AutoCloseable {
             case "page" -> feedPage(exchange);
             case "primaries" -> read(exchange, "n1,n4(for n3),n2", "3/2");
             case "fallbacks" -> read(exchange, "n1,n4(for n3)", "2/2");
-            case "partial" -> {
-                exchange.getResponseHeaders().set("Coterie-Partial", "true");
-                respond(exchange, 200, "{}");
-            }
+            case "no-primary" -> read(exchange, "n4(for n1),n5(for n2)", "2/2");
+            case "partial" -> partialWrite(exchange, "");
+            case "partial:some-primaries", "partial:only-fallbacks", "partial:no-quorum" ->
+                    partialWrite(exchange, response.substring("partial:".length()));
             case "full" -> problem(exchange, 507, "insufficient-storage", "not-applied");
             case "slow" -> {}
             case "freeze" -> frozen.add(node);
@@ -146,6 +146,17 @@ final class ScriptedNodes implements AutoCloseable {
                 {"events":[{"key":"%s","deleted":true}],"cursor":"%s-next","caughtUp":true}
                 """
                         .formatted(cursor, cursor));
+    }
+
+    /** Responds to a write, or to a batch of one. Nodes before 0.7.0 do not describe the read. */
+    private static void partialWrite(HttpExchange exchange, String read) throws IOException {
+        String fields = "\"status\":204,\"partial\":true";
+        exchange.getResponseHeaders().set("Coterie-Partial", "true");
+        if (!read.isEmpty()) {
+            exchange.getResponseHeaders().set("Coterie-Partial-Read", read);
+            fields += ",\"partialRead\":\"" + read + "\"";
+        }
+        respond(exchange, 200, "{" + fields + "}");
     }
 
     private static void read(HttpExchange exchange, String replicas, String quorum)
