@@ -187,7 +187,7 @@ public final class Authentication {
                 : "";
     }
 
-    private static Credential identifyWithoutToken(
+    static Credential identifyWithoutToken(
             String certificateName, Map<String, Credential> credentials) {
         Credential credential = credentials.get(certificateName);
         Credential caller =
