@@ -8,6 +8,7 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
+import coterie.cli.testkit.Resends;
 import coterie.cli.testkit.VerifyLoad;
 import coterie.client.Coterie;
 import coterie.verify.Canary;
@@ -79,11 +80,9 @@ class RegionProceduresTest {
     }
 
     private void write(int node, String prefix, String quorum) {
-        for (int i = 0; i < KEYS; i++) {
-            String key = prefix + i;
-            await(key + " is written", () -> send(node, "PUT", key, quorum).status() == 204);
-            expected.put(key, key);
-        }
+        List<String> keys = IntStream.range(0, KEYS).mapToObj(i -> prefix + i).toList();
+        Resends.writeAll(keys, key -> send(node, "PUT", key, quorum).status());
+        keys.forEach(key -> expected.put(key, key));
     }
 
     private void delete(int node, int from, int to) {
