@@ -12,6 +12,7 @@ import coterie.cli.endtoend.features.FeedEndToEndTest;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
+import coterie.cli.testkit.Resends;
 import coterie.cli.testkit.TestTables;
 import coterie.cli.testkit.VerifyLoad;
 import coterie.client.Coterie;
@@ -219,6 +220,11 @@ class MixedClusterTest {
     @Test
     void version050IsUpgradedNodeByNodeAndCanBeRolledBack() throws Exception {
         assertRollingUpgradeAndRollback("0.5.0", ClusterVersion.V0_5);
+    }
+
+    @Test
+    void version060IsUpgradedNodeByNodeAndCanBeRolledBack() throws Exception {
+        assertRollingUpgradeAndRollback("0.6.0", ClusterVersion.V0_6);
     }
 
     /**
@@ -448,14 +454,13 @@ class MixedClusterTest {
 
     /** Each node coordinates some writes that all replicas must acknowledge. */
     private void writeThroughAll(PartitionableCluster cluster, String value, int... nodes) {
+        UnaryOperator<HttpRequest.Builder> put =
+                request -> request.PUT(HttpRequest.BodyPublishers.ofString(value));
         for (int node : nodes) {
-            for (int i = 0; i < 20; i++) {
-                UnaryOperator<HttpRequest.Builder> put =
-                        request -> request.PUT(HttpRequest.BodyPublishers.ofString(value));
-                String key = value.replace(' ', '-') + "-" + node + "-" + i;
-                await(key + " is written", () -> send(cluster, node, key, put).statusCode() < 300);
-                written.put(key, value);
-            }
+            String prefix = value.replace(' ', '-') + "-" + node + "-";
+            List<String> keys = IntStream.range(0, 20).mapToObj(i -> prefix + i).toList();
+            Resends.writeAll(keys, key -> send(cluster, node, key, put).statusCode());
+            keys.forEach(key -> written.put(key, value));
         }
     }
 

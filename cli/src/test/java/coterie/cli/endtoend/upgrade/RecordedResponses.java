@@ -55,15 +55,19 @@ final class RecordedResponses {
         defaultHeaders.put("Authorization", "Bearer " + adminToken());
     }
 
+    private JsonNode entries(String section) {
+        return recorded.requiredAt("/" + section);
+    }
+
     void assertSectionsMatch(String... sections) {
         for (String section : sections) {
-            recorded.required(section).forEach(entry -> assertResponse(entry, CONTEXT_FIELD));
+            entries(section).forEach(entry -> assertResponse(entry, CONTEXT_FIELD));
         }
     }
 
     /** Repeats each request until background replication has produced the recorded response. */
     void awaitSectionMatches(String section) {
-        for (JsonNode entry : recorded.required(section)) {
+        for (JsonNode entry : entries(section)) {
             await(
                     "the response matches " + entry,
                     () -> matchesEntry(entry, replay(entry), CONTEXT_FIELD));
@@ -72,7 +76,7 @@ final class RecordedResponses {
 
     void assertSectionsMatchExceptVersions(String... sections) {
         for (String section : sections) {
-            recorded.required(section).forEach(entry -> assertResponse(entry, VERSION_FIELDS));
+            entries(section).forEach(entry -> assertResponse(entry, VERSION_FIELDS));
         }
     }
 
@@ -81,7 +85,7 @@ final class RecordedResponses {
      * neither versions nor tables.
      */
     void assertSameAfterImport(String section) {
-        for (JsonNode entry : recorded.required(section)) {
+        for (JsonNode entry : entries(section)) {
             if (!entry.at("/0/1").asText().equals("/")) {
                 assertResponse(entry, VERSION_FIELDS);
             }
@@ -112,7 +116,10 @@ final class RecordedResponses {
         assertChangeFeedListsLiveKeys();
     }
 
-    /** Requires the data of 0.5.0, which has a bucket with {@code overwrite}, and expiring maps. */
+    /**
+     * Requires the data of 0.5.0 or later, which has a bucket with {@code overwrite}, and expiring
+     * maps.
+     */
     void assertOverwritesExpiringMapsAndChangeFeedWork() {
         Map<String, String> all = Map.of("Coterie-R", "all", "Coterie-W", "all");
         call(1, "PUT", "/v1/kv/profiles/ann", all, "\"later\"").requireSuccess();
@@ -128,9 +135,60 @@ final class RecordedResponses {
         assertChangeFeedListsLiveKeys();
     }
 
+    void awaitSafe() {
+        await("the cluster is safe", this::isSafe);
+    }
+
+    private boolean isSafe() {
+        return get("/v1/cluster/safety", Map.of()).required("verdict").asText().equals("safe");
+    }
+
+    void assertLossesAreReportedAndFail() {
+        entries("losses/named")
+                .forEachEntry((kind, names) ->
+                        await(
+                                "the lost " + kind + " include " + names,
+                                () ->
+                                        reportedLosses(kind)
+                                                .containsAll(names.valueStream().toList())));
+        assertThat(isSafe()).as("the cluster is safe").isFalse();
+        for (JsonNode path : entries("losses/lost")) {
+            Map<String, String> timeout = Map.of(ApiClient.TIMEOUT_HEADER, "2000");
+            assertThat(call(1, "GET", path.asText(), timeout, null, Set.of(429)).status())
+                    .as("%s", path)
+                    .isEqualTo(503);
+        }
+    }
+
+    private List<JsonNode> reportedLosses(String kind) {
+        return nodes.stream()
+                .flatMap(node ->
+                        node.getJson("/v1/node/scrub").requiredAt("/lost/" + kind).valueStream())
+                .toList();
+    }
+
+    void acceptLosses() {
+        await(
+                "the losses are accepted",
+                () -> {
+                    String path =
+                            "/v1/cluster/accept-loss?epoch="
+                                    + get("/v1/cluster", Map.of()).required("epoch");
+                    return call(1, "POST", path, Map.of(), null).status() == 202;
+                });
+    }
+
+    void assertLostKeysAreAbsent() {
+        for (JsonNode path : entries("losses/lost")) {
+            assertThat(call(1, "GET", path.asText(), Map.of(), null).status())
+                    .as("%s", path)
+                    .isEqualTo(404);
+        }
+    }
+
     /** Each entry of the section is a path and the SHA-256 of its value. */
     void assertDigestsMatch(String section) throws NoSuchAlgorithmException {
-        for (JsonNode entry : recorded.required(section)) {
+        for (JsonNode entry : entries(section)) {
             String path = entry.get(0).asText();
             byte[] value = call(1, "GET", path, Map.of(), null).body();
             assertThat(MessageDigest.getInstance("SHA-256").digest(value))
@@ -143,7 +201,7 @@ final class RecordedResponses {
     /**
      * A repair could hide a misread. The first scrub adds checksums, and the second checks them.
      */
-    void assertNoCorruption(Path data) {
+    void assertNoCorruption() {
         for (int node = 1; node <= nodes.size(); node++) {
             scrub(node);
             scrub(node);
@@ -152,7 +210,6 @@ final class RecordedResponses {
                     .filteredOn(line -> line.startsWith("coterie_storage_damaged_records"))
                     .isNotEmpty()
                     .allMatch(line -> line.matches(".* 0(\\.0)?"));
-            assertThat(data.resolve("n" + node)).isDirectoryNotContaining("glob:**/*corrupt*");
         }
     }
 
@@ -271,6 +328,16 @@ final class RecordedResponses {
             String path,
             Map<String, String> headers,
             @Nullable String body) {
+        return call(node, method, path, headers, body, Set.of(429, 500, 503));
+    }
+
+    private ApiClient.ApiResponse call(
+            int node,
+            String method,
+            String path,
+            Map<String, String> headers,
+            @Nullable String body,
+            Set<Integer> retriedStatuses) {
         Map<String, String> allHeaders = new HashMap<>(defaultHeaders);
         allHeaders.putAll(headers);
         AtomicReference<ApiClient.ApiResponse> response = new AtomicReference<>();
@@ -284,7 +351,7 @@ final class RecordedResponses {
                                             path,
                                             allHeaders,
                                             body == null ? null : body.getBytes(UTF_8)));
-                    return !Set.of(429, 500, 503).contains(response.get().status());
+                    return !retriedStatuses.contains(response.get().status());
                 });
         return response.get();
     }

@@ -30,6 +30,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.AfterEach;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -46,22 +48,31 @@ class ReleasedVersionsTest {
 
     private static final List<String> BUCKETS = List.of("cities", "notes", "hinted", "lww");
 
-    /** The first ports of the recorded regions, which do not reconnect if all six nodes move. */
+    /** The first port of the recorded regions, which do not reconnect if all six nodes move. */
     private static final int HTTP_PORT_OF_040 = 8731;
-
-    private static final int HTTP_PORT_OF_050 = 8741;
 
     @TempDir private Path dir;
 
     private final Queue<Throwable> crashes = new ConcurrentLinkedQueue<>();
     private final List<LocalCluster> clusters = new ArrayList<>();
+    private List<Path> salvagedByRelease = List.of();
 
     @AfterEach
-    void stopClusters() throws InterruptedException {
+    void stopClusters() throws IOException, InterruptedException {
         for (LocalCluster cluster : clusters) {
             cluster.stop();
         }
         assertThat(crashes).isEmpty();
+        // A salvage and the repair after it could hide a misread.
+        assertThat(salvagedShards()).isEqualTo(salvagedByRelease);
+    }
+
+    private List<Path> salvagedShards() throws IOException {
+        try (Stream<Path> files = Files.walk(dir, 3)) {
+            return files.filter(file -> file.toFile().getName().contains("corrupt"))
+                    .sorted()
+                    .toList();
+        }
     }
 
     /**
@@ -248,42 +259,85 @@ class ReleasedVersionsTest {
      * only in the commit logs, expiring maps, touched values, a fencing floor and access tokens.
      */
     @Test
+    @Tag("ci")
     void dataDirectoriesOfVersion050OpenWithAllData() throws Exception {
         unpack("0.5.0");
 
-        assertMembersOfVersion050("data", "after the backups");
+        assertAllData(startAsAdmin("data"), "after the backups");
     }
 
+    /**
+     * In addition, a shard of n2 was salvaged and votes in a new epoch, and n3 still lacks the keys
+     * of a bucket whose {@code n} was raised.
+     */
+    @Test
+    void dataDirectoriesOfVersion060OpenWithAllData() throws Exception {
+        unpack("0.6.0");
+
+        RecordedResponses responses = startAsAdmin("data");
+
+        // This comes first, because read repair would also copy the keys.
+        responses.awaitSafe();
+        responses.assertSectionsMatch("copied");
+        assertAllData(responses, "after the backups");
+    }
+
+    /**
+     * The nodes have lost a key, ranges and votes. n2 was killed just after two salvages, before it
+     * could repair their rows.
+     */
     @Test
     @Tag("ci")
-    void backupsOfVersion050AreRestoredCompletely() throws Exception {
-        unpack("0.5.0");
-        restore();
+    void lossesOfVersion060FailUntilTheyAreAccepted() throws Exception {
+        unpack("0.6.0");
 
-        assertMembersOfVersion050("restored", "in the backups");
+        RecordedResponses responses = new RecordedResponses(dir, start("losses"));
+
+        responses.awaitSectionMatches("losses/on n2");
+        responses.assertSectionsMatch("losses/on n2", "losses/kept");
+        responses.assertLossesAreReportedAndFail();
+        responses.acceptLosses();
+        responses.awaitSafe();
+        responses.assertSectionsMatchExceptVersions("losses/kept");
+        responses.assertLostKeysAreAbsent();
     }
 
-    private void assertMembersOfVersion050(String directory, String section) throws Exception {
+    @ParameterizedTest
+    @Tag("ci")
+    @ValueSource(strings = {"0.5.0", "0.6.0"})
+    void backupsAreRestoredCompletely(String version) throws Exception {
+        unpack(version);
+        restore();
+
+        assertAllData(startAsAdmin("restored"), "in the backups");
+    }
+
+    private RecordedResponses startAsAdmin(String directory) throws Exception {
         RecordedResponses responses = new RecordedResponses(dir, start(directory));
         responses.useAdminToken();
+        return responses;
+    }
+
+    private static void assertAllData(RecordedResponses responses, String section) {
         responses.assertSectionsMatch("always", section, "tokens", "same members");
         responses.assertOverwritesExpiringMapsAndChangeFeedWork();
         responses.assertFencingTokenIncreases();
-        responses.assertNoCorruption(dir.resolve(directory));
+        responses.assertNoCorruption();
     }
 
     /** The nodes were killed during a network partition, after writes and touches on both sides. */
-    @Test
+    @ParameterizedTest
     @Tag("ci")
-    void twoRegionsOfVersion050OpenAndConverge() throws Exception {
-        unpack("0.5.0");
+    @CsvSource({"0.5.0, 8741", "0.6.0, 8751"})
+    void twoRegionsOpenAndConverge(String version, int recordedPort) throws Exception {
+        unpack(version);
 
         RecordedResponses responses =
-                new RecordedResponses(dir, start("regions", 3, 2, HTTP_PORT_OF_050));
+                new RecordedResponses(dir, start("regions", 3, 2, recordedPort));
 
         responses.awaitSectionMatches("regions");
         responses.assertSectionsMatch("regions");
-        responses.assertNoCorruption(dir.resolve("regions"));
+        responses.assertNoCorruption();
     }
 
     /** The node was killed when only some rows of 0.4.0 had their checksums. */
@@ -295,14 +349,16 @@ class ReleasedVersionsTest {
         RecordedResponses responses = new RecordedResponses(dir, startOneNode("backfill"));
 
         responses.assertDigestsMatch("backfill");
-        responses.assertNoCorruption(dir.resolve("backfill"));
+        responses.assertNoCorruption();
     }
 
-    /** The incomplete backup was taken in an isolated region. */
-    @Test
+    /** The incomplete backup is of an isolated region (0.5.0), or has lost keys (0.6.0). */
+    @ParameterizedTest
     @Tag("ci")
-    void completeAndIncompleteClusterBackupsOfVersion050AreRestored() throws Exception {
-        unpack("0.5.0");
+    @CsvSource({"0.5.0, notes", "0.6.0, single"})
+    void completeAndIncompleteClusterBackupsAreRestored(String version, String bucket)
+            throws Exception {
+        unpack(version);
         List<String> urls = startOneNode("restored");
         RecordedResponses responses = new RecordedResponses(dir, urls);
         responses.useAdminToken();
@@ -314,20 +370,21 @@ class ReleasedVersionsTest {
         CliResult.run("restore-all", dir + "/backup", "--tokens", work, url, token).assertSuccess();
         CliResult incomplete =
                 CliResult.run(
-                        "restore-all", dir + "/incomplete", "--bucket=notes", work, url, token);
+                        "restore-all", dir + "/incomplete", "--bucket=" + bucket, work, url, token);
 
         assertThat(incomplete.status()).as(incomplete.err()).isEqualTo(1);
         responses.assertSectionsMatchExceptVersions(
                 "incomplete", "always", "in the backups", "tokens");
         responses.assertOverwritesExpiringMapsAndChangeFeedWork();
         responses.assertFencingTokenIncreases();
-        responses.assertNoCorruption(dir.resolve("restored"));
+        responses.assertNoCorruption();
     }
 
-    @Test
+    @ParameterizedTest
     @Tag("ci")
-    void exportOfVersion050IsImportedCompletely() throws Exception {
-        unpack("0.5.0");
+    @ValueSource(strings = {"0.5.0", "0.6.0"})
+    void exportIsImportedCompletely(String version) throws Exception {
+        unpack(version);
         List<String> urls = startOneNode("imported");
 
         CliResult.run("import-all", dir + "/dump", "--url", urls.getFirst()).assertSuccess();
@@ -335,12 +392,12 @@ class ReleasedVersionsTest {
         RecordedResponses responses = new RecordedResponses(dir, urls);
         responses.assertSectionsMatchExceptVersions("always", "in the backups");
         responses.assertOverwritesExpiringMapsAndChangeFeedWork();
-        responses.assertNoCorruption(dir.resolve("imported"));
+        responses.assertNoCorruption();
     }
 
     @ParameterizedTest
     @Tag("ci")
-    @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0"})
+    @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"})
     void anExportFromReleasedBackupsHasTheKeysOfTheReleasedExport(String version)
             throws IOException {
         unpack(version);
@@ -413,6 +470,7 @@ class ReleasedVersionsTest {
                 Files.copy(files, file);
             }
         }
+        salvagedByRelease = salvagedShards();
     }
 
     private static SortedMap<String, SortedSet<String>> exportedContents(String url) {
