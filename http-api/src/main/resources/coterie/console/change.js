@@ -85,7 +85,7 @@ function joinCard(cluster, currentCluster) {
   const peer = h("input", { value: `${isLocal ? "127.0.0.1" : "HOST"}:${suggestPort("peer")}` });
   const zone = h("input", { value: "default" });
   const standby = h("input", { type: "checkbox", checked: true });
-  const command = h("pre");
+  const command = h("pre", { class: "command", tabindex: 0 });
   const copyStatus = h("span", { role: "status" });
 
   function update() {
@@ -98,7 +98,12 @@ function joinCard(cluster, currentCluster) {
       zone: zone.value,
     };
     const commandArguments = Object.entries(flags).map(([name, value]) => `--${name} ${shellQuote(value)}`);
-    show(command, `./coterie serve ${commandArguments.join(" ")}${standby.checked ? " --standby" : ""}`);
+    if (standby.checked) commandArguments.push("--standby");
+    show(
+      command,
+      "./coterie serve",
+      commandArguments.map((text) => [" ", h("span", {}, text)]),
+    );
   }
 
   // Also selects the command, because browsers allow clipboard access only on localhost or over HTTPS.
@@ -126,8 +131,8 @@ function joinCard(cluster, currentCluster) {
         field("Zone of the new node", zone),
         field("Join as a standby", standby),
       ),
-      command,
       h("p", { class: "row" }, h("button", { onclick: copyCommand }, "Copy the command"), copyStatus),
+      command,
       note(
         "Run the command on the new machine, with this cluster's secret or certificates. A standby stores no data until you give it a weight or let it replace a member.",
       ),
@@ -139,11 +144,21 @@ function joinCard(cluster, currentCluster) {
 export function changeView(poll) {
   const messages = h("div", { role: "alert" });
   const progressPanel = h("div");
-  const membersPanel = h("div");
-  const element = h("div", { class: "stack" }, messages, progressPanel, membersPanel);
+  const membersPanel = h("div", { class: "member-actions" });
   const onCancel = taskHandler(messages, () =>
     sendChecked("v1/cluster/cancel", { method: "POST" }).then(onChangeAccepted),
   );
+  const cancelButton = h("button", { onclick: onCancel }, "Cancel the change");
+  const columns = h(
+    "div",
+    { class: "columns aside" },
+    h("div", { class: "stack" }, membersPanel, messages, progressPanel),
+  );
+  /**
+   * Each member keeps its row until the view is reopened, or a click could reach another member's button.
+   * @type {Map<string, Member>}
+   */
+  const listedMembers = new Map();
   /** @type {Cluster} */
   let cluster;
   /** @type {ReturnType<typeof joinCard> | undefined} */
@@ -166,7 +181,7 @@ export function changeView(poll) {
         {
           "data-key": text,
           "aria-label": `${text} ${member.id}`,
-          disabled: !isApplicable || !hasRole("admin") || !!cluster.change,
+          disabled: !isApplicable || !cluster.members.includes(member) || !hasRole("admin") || !!cluster.change,
           onclick: () => openPlanDialog(createOperation(), onChangeAccepted),
         },
         text,
@@ -184,45 +199,43 @@ export function changeView(poll) {
     ];
   }
 
+  function renderMembers() {
+    cluster.members.forEach((member) => listedMembers.set(member.id, member));
+    const rows = [...listedMembers.values()].map((member) => [
+      memberLabel(member.id),
+      ...(cluster.members.includes(member)
+        ? [memberState(member), h("bdi", {}, member.zone), member.weight, member.partitions]
+        : ["no longer a member", h("bdi", {}, member.zone), "–", "–"]),
+      memberButtons(member),
+    ]);
+    show(
+      membersPanel,
+      card(
+        "Members",
+        table("Members", ["Member", "State", "Zone", "Weight", "Partitions", "Actions"], rows),
+        note(
+          hasRole("admin")
+            ? "You see the plan before anything changes. One change runs at a time, and Replace needs a standby."
+            : "Changes require the admin role.",
+        ),
+      ),
+    );
+  }
+
   return {
-    element,
+    element: h("div", { class: "stack" }, h("div", { class: "page-action" }, cancelButton), columns),
+    onOpen() {
+      listedMembers.clear();
+      renderMembers();
+    },
     update(state) {
       cluster = state.cluster;
       joinPanel ??= joinCard(cluster, () => cluster);
-      if (!joinPanel.element.isConnected) element.append(joinPanel.element);
+      if (!joinPanel.element.isConnected) columns.prepend(joinPanel.element);
       joinPanel.update();
-      show(
-        progressPanel,
-        cluster.change &&
-          progressCard(
-            cluster.change,
-            h(
-              "button",
-              { disabled: !hasRole("admin") || cluster.change.cancelled, onclick: onCancel },
-              "Cancel the change",
-            ),
-          ),
-      );
-      const rows = cluster.members.map((member) => [
-        memberLabel(member.id),
-        memberState(member),
-        h("bdi", {}, member.zone),
-        member.weight,
-        member.partitions,
-        memberButtons(member),
-      ]);
-      show(
-        membersPanel,
-        card(
-          "Members",
-          table("Members", ["Member", "State", "Zone", "Weight", "Partitions", "Actions"], rows),
-          note(
-            hasRole("admin")
-              ? "You see the plan before anything changes. One change runs at a time, and Replace needs a standby."
-              : "Changes require the admin role.",
-          ),
-        ),
-      );
+      cancelButton.disabled = !hasRole("admin") || !cluster.change || cluster.change.cancelled;
+      show(progressPanel, cluster.change && progressCard(cluster.change));
+      renderMembers();
     },
   };
 }

@@ -46,11 +46,11 @@ function keyMetadata({ values }) {
 /** @returns {View} */
 export function keysView() {
   const messages = h("div", { role: "alert" });
-  const bucketsPanel = h("div");
+  const bucketsPanel = h("div", { class: "bucket-list" });
   const propertiesPanel = h("div");
   const propertiesLoader = latestOnlyLoader(propertiesPanel);
   const propertiesButton = h("button", { hidden: true, onclick: () => showProperties(true) }, "Edit properties");
-  const keysPanel = h("div");
+  const keysPanel = h("div", { class: "key-list" });
   const editorPanel = h("div");
   const bucketInput = h("input", { required: true, oninput: onBucketInput });
   const strongCheckbox = h("input", { type: "checkbox", oninput: onBucketInput });
@@ -114,7 +114,8 @@ export function keysView() {
   }
 
   function renderBuckets() {
-    propertiesButton.hidden = !bucketInput.value || !hasRole("admin", bucketInput.value);
+    propertiesButton.disabled = !bucketInput.value;
+    propertiesButton.hidden = !hasRole("admin", bucketInput.value);
     if (!bucketListing) return;
     const rows = bucketListing.buckets.map((bucket) => [
       h(
@@ -286,10 +287,10 @@ export function keysView() {
         ),
         card(
           "Keys",
+          h("form", { class: "row", onsubmit: onSubmit }, field("Key", keyInput), h("button", {}, "Open")),
           field("Key prefix", prefixInput),
           orderField,
           keysPanel,
-          h("form", { class: "row", onsubmit: onSubmit }, field("Key", keyInput), h("button", {}, "Open")),
         ),
       ),
       h("div", { class: "stack" }, messages, editorPanel),

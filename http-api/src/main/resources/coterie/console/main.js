@@ -45,6 +45,11 @@ let needsToken = false;
 let latestPollId = 0;
 let pollTimer = 0;
 
+/** Call before an update, because the browser scrolls a page that no longer reaches the bottom of the window. */
+function keepScrollPosition() {
+  document.body.style.minHeight = scrollY > 0 ? `${scrollY + innerHeight}px` : "";
+}
+
 function openCurrentPage() {
   const activePage = currentPage();
   show(
@@ -101,6 +106,7 @@ async function poll() {
 function onStateReceived(newState) {
   const isFirstState = !state;
   state = newState;
+  keepScrollPosition();
   const { cluster, safety } = newState;
   cluster.members.forEach((member) => memberColour(member.id));
   show(findElement("#trouble"));
@@ -163,6 +169,7 @@ function showSignInForm(rejection) {
 }
 
 addEventListener("hashchange", ({ oldURL, newURL }) => {
+  document.body.style.minHeight = "";
   openCurrentPage();
   if (oldURL.split("?")[0] !== newURL.split("?")[0]) findElement("h1").focus();
 });

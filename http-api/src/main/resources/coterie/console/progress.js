@@ -9,8 +9,8 @@ const STEP_DESCRIPTIONS = {
   switch: "Step 2 of 2: reads go to the new replicas, and the old replicas hand over their data.",
 };
 
-/** @param {Change} change @param {import("./dom.js").Content} [controls] */
-export function progressCard(change, controls) {
+/** @param {Change} change */
+export function progressCard(change) {
   const { progress } = change;
   const copiedCount = progress ? progress.copiesTotal - progress.copiesLeft : 0;
   return card(
@@ -34,7 +34,6 @@ export function progressCard(change, controls) {
         health ? "Its disk does not work." : `It has been unreachable for ${formatDuration(silentSeconds)}.`,
       ),
     ),
-    controls,
   );
 }
 

@@ -101,7 +101,7 @@ function regionsCard(regions) {
   return card(
     "Regions",
     table("Regions", ["Region", "Reachable members", "Voters", "Lag", "Oldest hint", "Oldest repair"], rows),
-    note("Each region stores every ordinary key. The ring below shows the replicas that strict requests use."),
+    note("Each region stores every ordinary key. The ring shows the replicas that strict requests use."),
   );
 }
 
@@ -291,15 +291,9 @@ export function ringView() {
   return {
     element: h(
       "div",
-      { class: "stack" },
-      progressPanel,
-      membersPanel,
-      h(
-        "div",
-        { class: "columns" },
-        card("Partitions", ringSvg, legend, field("Colour by zone", byZoneCheckbox)),
-        finder.element,
-      ),
+      { class: "columns overview" },
+      card("Partitions", ringSvg, legend, field("Colour by zone", byZoneCheckbox)),
+      h("div", { class: "stack" }, finder.element, progressPanel, membersPanel),
     ),
     onOpen: finder.onOpen,
     update(newState) {

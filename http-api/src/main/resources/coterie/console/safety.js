@@ -112,8 +112,10 @@ export function safetyView(poll) {
     element: h(
       "div",
       { class: "stack" },
+      h("div", { class: "page-action" }, repairButton),
+      messages,
       verdictPanel,
-      h("div", { class: "columns" }, card("Repair", repairPanel, h("p", {}, repairButton), messages), hintsPanel),
+      h("div", { class: "columns" }, card("Repair", repairPanel), hintsPanel),
       partitionsPanel,
     ),
     update({ safety }) {

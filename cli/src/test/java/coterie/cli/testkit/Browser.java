@@ -17,7 +17,6 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
-import org.openqa.selenium.NoAlertPresentException;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.StaleElementReferenceException;
 import org.openqa.selenium.WebElement;
@@ -140,28 +139,13 @@ public final class Browser implements AutoCloseable {
                 () -> {
                     WebElement control = awaitControl(name);
                     if (inputDevice == InputDevice.MOUSE) {
-                        return click(control);
+                        control.click();
+                    } else {
+                        tabTo(control);
+                        sendKeys(control.getTagName().equals("input") ? Keys.SPACE : Keys.ENTER);
                     }
-                    tabTo(control);
-                    sendKeys(control.getTagName().equals("input") ? Keys.SPACE : Keys.ENTER);
                     return true;
                 });
-    }
-
-    /** Returns false if an update of the page moved the control away from under the pointer. */
-    private boolean click(WebElement control) {
-        runScript(
-                "window.missed = true;"
-                        + " arguments[0].addEventListener('click', () => { window.missed = false; })",
-                control);
-        control.click();
-        try {
-            // A script would dismiss a dialog that the click has opened.
-            var _ = driver.switchTo().alert();
-            return true;
-        } catch (NoAlertPresentException _) {
-            return !Objects.equals(runScript("return window.missed"), true);
-        }
     }
 
     public void type(String name, String text) {
@@ -261,6 +245,17 @@ public final class Browser implements AutoCloseable {
         fitPage(1_250);
         audit(name);
         emulateScreen(DESKTOP_WIDTH, 800, "light");
+    }
+
+    /** Runs the check on a phone screen, and then on a desktop screen. */
+    public void onEachScreen(Runnable check) {
+        try {
+            emulateScreen(PHONE_WIDTH, 740, "light");
+            check.run();
+        } finally {
+            emulateScreen(DESKTOP_WIDTH, 800, "light");
+        }
+        check.run();
     }
 
     /** Saves a full-page screenshot for the documentation. */

@@ -55,7 +55,7 @@ class ConsoleChangeTest {
                 assertThat(cluster.run(0, "status").assertSuccess()).doesNotContain("under way");
                 browser.assertAccessible("plan");
                 browser.press("Begin the change");
-                browser.awaitText("Safe 3 members.*n4 active");
+                browser.awaitText("Safe 3 members.*n2 no longer a member.*n4 active");
                 assertThat(cluster.run(0, "get", "carts", "ann", "--replica", "n4").assertSuccess())
                         .isEqualTo("tea");
             }
@@ -68,10 +68,10 @@ class ConsoleChangeTest {
         String script =
                 """
                 const from = (file) => import(new URL(file, document.querySelector("script[src]").src));
-                return Promise.all([from("dom.js"), from("progress.js")]).then(([dom, { progressCard }]) => {
+                return from("dom.js").then((dom) => {
                   const place = document.body.appendChild(dom.h("div"));
                   const button = (text) => dom.h("button", {}, text);
-                  const card = (waitsFor) => progressCard({ kind: "set", member: "n4", waitsFor }, button("Stop"));
+                  const card = (notes) => dom.card("Change", notes.map((text) => dom.note(text)), button("Stop"));
                   const table = (...ids) => dom.table("Members", [], ids.map((id) => [id, button(`Leave ${id}`)]));
                   const focusAfter = (first, ...later) => {
                     dom.show(place, first);
@@ -80,7 +80,7 @@ class ConsoleChangeTest {
                     return document.activeElement === document.body ? "lost" : document.activeElement.textContent;
                   };
                   return [
-                    focusAfter(card([]), card([{ member: "n2", to: "copy", silentSeconds: 1 }]), card([])),
+                    focusAfter(card([]), card(["Waiting for n2"]), card([])),
                     focusAfter(table("n2"), table("n1", "n2", "n3"), table("n2", "n3")),
                     focusAfter(table("n2", "n3"), table("n3")),
                   ].join(", ");

@@ -15,11 +15,93 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.openqa.selenium.Keys;
 
 /** The console's views, in a real browser on a real cluster. */
 @Tag("ci")
 class ConsoleTest extends ConsoleFixture {
+
+    /** Reports a new member, a lost one, a blocked ring change and a long verdict. */
+    private static final String EVENTFUL_FETCH =
+            """
+            async (url, options) => {
+              const body = await (await realFetch(url, options)).json();
+              if (/cluster$/.test(url)) {
+                body.members[0].id = "n0";
+                body.members[1].reachable = false;
+                body.members.push({ ...body.members[2], id: "n5" });
+                body.change = { kind: "set", member: "n5", waitsFor: [{ member: "n2", to: "copy", silentSeconds: 9 }] };
+              } else if (/safety$/.test(url)) {
+                body.verdict = "degraded";
+                body.reasons = Array(9).fill({ text: "A member is unreachable." });
+              }
+              return Response.json(body);
+            }
+            """;
+
+    @ParameterizedTest
+    @CsvSource({"ring, ada", "safety, Start anti-entropy repair on this node", "change, Leave n4"})
+    void updatesMoveNoControl(String view, String lastControl) {
+        browser.onEachScreen(() -> {
+            open(view);
+            browser.awaitControl(lastControl);
+            browser.runScript("window.realFetch = fetch");
+            assertNoControlMoves(() -> poll(EVENTFUL_FETCH, "Degraded 5 members"));
+            assertNoControlMoves(() -> poll("() => Promise.reject(new TypeError())", "last state"));
+            browser.runScript("scrollTo(0, document.body.scrollHeight)");
+            assertNoControlMoves(() -> poll("realFetch", "4 members · epoch"));
+        });
+    }
+
+    @Test
+    void slowListingsMoveNoControl() {
+        browser.onEachScreen(() -> {
+            open("change");
+            browser.awaitControl("Leave n4");
+            browser.runScript(
+                    """
+                    const realFetch = fetch;
+                    const released = new Promise((resolve) => (window.release = resolve));
+                    window.fetch = (...request) => released.then(() => realFetch(...request));
+                    """);
+            browser.press("Keys");
+            browser.awaitControl("Open");
+            assertNoControlMoves(() -> {
+                browser.runScript("release()");
+                browser.awaitText("ada 3 B");
+            });
+        });
+    }
+
+    private void poll(String fetch, String expectedText) {
+        browser.runScript(
+                "window.fetch = "
+                        + fetch
+                        + "; document.dispatchEvent(new Event('visibilitychange'))");
+        browser.awaitText(expectedText);
+    }
+
+    private void assertNoControlMoves(Runnable update) {
+        browser.runScript(
+                """
+                window.places = [...document.querySelectorAll("a, button, input, select, [role=slider]")]
+                  .filter((control) => control.checkVisibility())
+                  .map((control) => [control, control.getBoundingClientRect()]);
+                """);
+        update.run();
+        String movedScript =
+                """
+                return places.flatMap(([control, before]) => {
+                  const { x, y } = control.getBoundingClientRect();
+                  const name = control.ariaLabel ?? (control.labels?.[0] ?? control).textContent;
+                  const hasMoved = control.isConnected && Math.hypot(x - before.x, y - before.y) >= 1;
+                  return hasMoved ? [`${name} by ${x - before.x}, ${y - before.y}`] : [];
+                }).join("; ");
+                """;
+        assertThat(browser.runScript(movedScript)).as("controls that moved").isEqualTo("");
+    }
 
     private JsonNode preferenceList(String bucket, String key) {
         return ResponseJson.parse(
@@ -44,8 +126,8 @@ class ConsoleTest extends ConsoleFixture {
     @Test
     void ringShowsPlacementOfHoveredOrFocusedKey() throws IOException {
         open("ring");
-        browser.awaitText(
-                "n4 default active 8 1 \\S+ test \\d+ [\\d.]+ MiB [\\d.]+ [MGT]iB.*all healthy");
+        browser.awaitText("n4 default active 8 1 \\S+ test \\d+ [\\d.]+ MiB [\\d.]+ [MGT]iB");
+        browser.awaitText("all healthy");
         browser.type("Bucket", "carts");
         browser.awaitText("Not signed in · full access");
         browser.hover("bob");
@@ -155,7 +237,7 @@ class ConsoleTest extends ConsoleFixture {
             browser.awaitText(dead + " unreachable");
             browser.press("Safety");
             browser.awaitText(
-                    "safe\\? "
+                    "on this node "
                             + dead
                             + " is unreachable. Restart it.*"
                             + fallback
