@@ -35,8 +35,7 @@ class RoundTripTest {
     @TempDir private Path directory;
 
     @Test
-    @Tag("long")
-    @Tag("end-to-end")
+    @Tag("ci")
     void anyStateIsRestoredAndImportedExactly() throws Exception {
         check(0);
     }

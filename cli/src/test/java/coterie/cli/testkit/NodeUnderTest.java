@@ -161,20 +161,28 @@ public final class NodeUnderTest implements AutoCloseable {
         kill();
     }
 
+    /** Counts the event loops that have run a task, since only those have a thread. */
+    public long eventLoopCount() throws IOException {
+        return jcmd("Thread.print")
+                .lines()
+                .filter(line -> line.startsWith("\"vert.x-eventloop-thread-"))
+                .count();
+    }
+
+    private String jcmd(String command) throws IOException {
+        String program = System.getProperty("java.home") + "/bin/jcmd";
+        String timeout = "-J-Dsun.tools.attach.attachTimeout=" + Await.LIMIT_MILLIS;
+        Process jcmd = new ProcessBuilder(program, timeout, "" + process.pid(), command).start();
+        return new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+    }
+
     /** The memory and file descriptors that a process uses. */
     public record Footprint(long liveHeapMiB, long residentMiB, long descriptors) {}
 
     /** Measures after a full garbage collection. Resident memory excludes mapped files. */
     public Footprint footprint() throws IOException {
         Path proc = Path.of("/proc/" + process.pid());
-        Process jcmd =
-                new ProcessBuilder(
-                                System.getProperty("java.home") + "/bin/jcmd",
-                                "" + process.pid(),
-                                "GC.class_histogram")
-                        .start();
-        String total =
-                new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        String total = jcmd("GC.class_histogram");
         String resident =
                 Files.readString(proc.resolve("status"))
                         .replaceFirst("(?s).*RssAnon:\\s*(\\d+).*", "$1");

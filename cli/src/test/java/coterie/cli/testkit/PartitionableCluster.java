@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class PartitionableCluster implements AutoCloseable {
 
     /** Always more than one, so that every machine tests cross-shard paths. */
-    private static final String SHARDS = "2";
+    private static final int SHARDS = 2;
 
     private final Path directory;
     private final int initialMembers;
@@ -39,6 +39,8 @@ public final class PartitionableCluster implements AutoCloseable {
     private final @Nullable NodeUnderTest[] running;
     private final Map<Integer, String> classPaths = new TreeMap<>();
     private final Map<Integer, List<String>> nodeFlags = new TreeMap<>();
+    private final Map<Integer, Integer> shardCounts = new TreeMap<>();
+    private final Map<Integer, Integer> coreCounts = new TreeMap<>();
     private volatile int splitIndex;
     private volatile Duration roundTripToJoiners = Duration.ZERO;
 
@@ -56,8 +58,7 @@ public final class PartitionableCluster implements AutoCloseable {
     public PartitionableCluster(Path directory, int initialMembers, int nodes, String... settings) {
         this.directory = directory;
         this.initialMembers = initialMembers;
-        this.settings = new ArrayList<>(List.of("--storage.shards", SHARDS));
-        this.settings.addAll(List.of(settings));
+        this.settings = List.of(settings);
         List<Integer> ports = NodeUnderTest.freePorts(2 * nodes);
         this.httpPorts = ports.subList(0, nodes);
         this.peerPorts = ports.subList(nodes, 2 * nodes);
@@ -88,6 +89,12 @@ public final class PartitionableCluster implements AutoCloseable {
     /** Sets additional flags for one node, which take effect at its next start. */
     public void setFlags(int node, String... flags) {
         nodeFlags.put(node, List.of(flags));
+    }
+
+    /** Sets a node's shards, and the cores that its JVM sees. Call it before the node starts. */
+    public void setSize(int node, int shards, int cores) {
+        shardCounts.put(node, shards);
+        coreCounts.put(node, cores);
     }
 
     private static int nodeIndex(String id) {
@@ -175,10 +182,15 @@ public final class PartitionableCluster implements AutoCloseable {
         arguments.addAll(List.of("--http", "127.0.0.1:" + httpPorts.get(node)));
         arguments.addAll(List.of("--peer", "127.0.0.1:" + peerPorts.get(node)));
         arguments.addAll(List.of(options));
+        arguments.addAll(List.of("--storage.shards", "" + shardCounts.getOrDefault(node, SHARDS)));
         arguments.addAll(settings);
         arguments.addAll(nodeFlags.getOrDefault(node, List.of()));
         String classPath = classPaths.get(node);
-        List<String> javaOptions = classPath == null ? List.of() : List.of("-cp", classPath);
+        List<String> javaOptions =
+                new ArrayList<>(classPath == null ? List.of() : List.of("-cp", classPath));
+        if (coreCounts.containsKey(node)) {
+            javaOptions.add("-XX:ActiveProcessorCount=" + coreCounts.get(node));
+        }
         return NodeUnderTest.start(directory, javaOptions, arguments.toArray(new String[0]));
     }
 

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.api.UnreachableException;
+import coterie.cli.testkit.LoadGate;
 import coterie.cli.testkit.PartitionableCluster;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,9 +37,15 @@ final class BankTransferLoad implements AutoCloseable {
     private final AtomicInteger retries = new AtomicInteger();
     private final ExecutorService threads = Executors.newFixedThreadPool(CLIENTS);
     private final List<Future<?>> clients = new ArrayList<>();
+    private final LoadGate gate;
     private volatile boolean isRunning = true;
 
     BankTransferLoad(List<ApiClient> nodes) {
+        this(nodes, new LoadGate());
+    }
+
+    BankTransferLoad(List<ApiClient> nodes, LoadGate gate) {
+        this.gate = gate;
         this.nodes = nodes;
         for (int client = 0; client < CLIENTS; client++) {
             SplittableRandom random = new SplittableRandom(client);
@@ -48,6 +55,7 @@ final class BankTransferLoad implements AutoCloseable {
 
     private void runTransfers(SplittableRandom random) {
         while (isRunning) {
+            gate.awaitOpen();
             JsonNode accounts = snapshot(random);
             int from = random.nextInt(ACCOUNTS);
             int to = (from + random.nextInt(1, ACCOUNTS)) % ACCOUNTS;

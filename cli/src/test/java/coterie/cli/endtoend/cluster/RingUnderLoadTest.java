@@ -45,7 +45,7 @@ class RingUnderLoadTest {
     }
 
     /** Whether all given nodes report no ring change, and exactly this many members, all active. */
-    private static boolean isRingChangeComplete(
+    static boolean isRingChangeComplete(
             PartitionableCluster cluster, int expectedMemberCount, int... nodes) {
         for (int node : nodes) {
             JsonNode status = cluster.getJson(node, "/v1/cluster");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ResponseJson;
+import coterie.cli.testkit.LoadGate;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.ring.await.Await;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +52,10 @@ final class StrictQuorumLoad implements AutoCloseable {
     private final ScheduledExecutorService scheduler;
     private final Map<String, Phase> phases = new LinkedHashMap<>();
     private final AtomicReference<@Nullable Throwable> firstError = new AtomicReference<>();
+    private final AtomicInteger acknowledgedWrites = new AtomicInteger();
+    private final AtomicInteger checkedReads = new AtomicInteger();
     private final HttpClient http = HttpClient.newHttpClient();
+    private final LoadGate gate;
     private volatile int[] targetNodes = {0};
     private volatile Phase phase = new Phase();
 
@@ -82,6 +87,11 @@ final class StrictQuorumLoad implements AutoCloseable {
     }
 
     StrictQuorumLoad(PartitionableCluster cluster, int keys, int clients) {
+        this(cluster, keys, clients, new LoadGate());
+    }
+
+    StrictQuorumLoad(PartitionableCluster cluster, int keys, int clients, LoadGate gate) {
+        this.gate = gate;
         this.cluster = cluster;
         this.keys = keys;
         this.highestObserved = new AtomicLongArray(keys);
@@ -124,6 +134,18 @@ final class StrictQuorumLoad implements AutoCloseable {
                                 || firstError.get() != null);
     }
 
+    /** Waits until this many further writes, and as many reads, have succeeded. */
+    void awaitSuccesses(int count) {
+        int writes = acknowledgedWrites.get() + count;
+        int reads = checkedReads.get() + count;
+        PartitionableCluster.await(
+                count + " more reads and writes succeed",
+                () -> {
+                    assertThat(firstError.get()).isNull();
+                    return acknowledgedWrites.get() >= writes && checkedReads.get() >= reads;
+                });
+    }
+
     /** Stops the clients after their current requests. */
     void stop() throws InterruptedException {
         scheduler.shutdown();
@@ -148,6 +170,7 @@ final class StrictQuorumLoad implements AutoCloseable {
 
         @Override
         public synchronized void run() {
+            gate.awaitOpen();
             try {
                 int key = random.nextInt(keys);
                 if (key % clientCount == clientIndex && random.nextBoolean()) {
@@ -209,6 +232,7 @@ final class StrictQuorumLoad implements AutoCloseable {
         if (response != null) {
             assertThat(response.statusCode()).as(response.body()).isEqualTo(204);
             contexts[key] = response.headers().firstValue("Coterie-Context").orElseThrow();
+            acknowledgedWrites.incrementAndGet();
             highestObserved.accumulateAndGet(key, value, Math::max);
         }
     }
@@ -226,6 +250,7 @@ final class StrictQuorumLoad implements AutoCloseable {
             assertThat(value)
                     .as("k%d at %s: %s", key, response.uri(), response.body())
                     .isGreaterThanOrEqualTo(minimum);
+            checkedReads.incrementAndGet();
             highestObserved.accumulateAndGet(key, value, Math::max);
         }
     }
@@ -251,9 +276,11 @@ final class StrictQuorumLoad implements AutoCloseable {
         stop();
         assertThat(firstError.get()).isNull();
         SplittableRandom random = new SplittableRandom();
+        checkedReads.set(0);
         for (int key = 0; key < keys; key++) {
             read(random, key);
         }
+        assertThat(checkedReads).as("final reads that succeeded").hasValue(keys);
     }
 
     void report(TestReporter reporter) {

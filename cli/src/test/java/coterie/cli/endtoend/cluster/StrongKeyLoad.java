@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.api.UnreachableException;
+import coterie.cli.testkit.LoadGate;
 import coterie.cli.testkit.PartitionableCluster;
+import coterie.client.CoterieException;
 import coterie.replication.api.Failure;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest.Change;
@@ -43,9 +45,15 @@ final class StrongKeyLoad implements AutoCloseable {
     private final List<Future<?>> clients = new ArrayList<>();
     private final Semaphore retryPermits = new Semaphore(0);
     private final AtomicInteger completed = new AtomicInteger();
+    private final LoadGate gate;
     private volatile boolean isStopped;
 
     StrongKeyLoad(List<ApiClient> nodes) {
+        this(nodes, new LoadGate());
+    }
+
+    StrongKeyLoad(List<ApiClient> nodes, LoadGate gate) {
+        this.gate = gate;
         for (int i = 0; i < CLIENTS; i++) {
             ApiClient node = nodes.get(i % nodes.size());
             SplittableRandom random = new SplittableRandom(i);
@@ -67,6 +75,7 @@ final class StrongKeyLoad implements AutoCloseable {
 
     private void runClient(ApiClient node, SplittableRandom random) {
         while (!isStopped) {
+            gate.awaitOpen();
             int key = random.nextInt(KEYS);
             StrongHistory history = histories.get(key);
             StrongHistory.TrackedRequest request;
@@ -104,8 +113,10 @@ final class StrongKeyLoad implements AutoCloseable {
         try {
             return outcome(
                     node.request(method, path, headers, content == null ? null : content.bytes()));
-        } catch (UnreachableException _) {
-            return failure(true);
+        } catch (UnreachableException e) {
+            // Each unknown write widens the checker's search, and one that was never sent is known.
+            return failure(
+                    !(e.getCause() instanceof CoterieException cause) || cause.mayHaveApplied());
         }
     }
 
