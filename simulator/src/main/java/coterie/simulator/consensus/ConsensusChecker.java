@@ -171,6 +171,10 @@ final class ConsensusChecker implements ConsensusObserver {
         reportViolation(ConsensusRule.NO_NODE_THROWS, node + ": " + cause);
     }
 
+    boolean haveEnded(List<ProposalId> proposals) {
+        return outcomes.keySet().containsAll(proposals);
+    }
+
     /** Called at the end of a run, after all hosts have had time to catch up. */
     void checkFinalState(List<ConsensusHost> hosts, List<ProposalId> finalProposals) {
         for (ProposalId id : finalProposals) {

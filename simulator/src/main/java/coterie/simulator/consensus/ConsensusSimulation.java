@@ -16,10 +16,10 @@ import java.util.SplittableRandom;
 final class ConsensusSimulation {
 
     private static final long RECOVERY_NANOS = 7_000 * ConsensusScenario.MILLIS;
-    private static final long FINAL_PROPOSAL_TIMEOUT_NANOS = 4_000 * ConsensusScenario.MILLIS;
+    private static final long POLL_NANOS = 4_000 * ConsensusScenario.MILLIS;
 
     /** A lagging learner asks random peers at random times, so no short limit suits every seed. */
-    private static final int MAX_CATCH_UP_SECONDS = 120;
+    private static final long FINAL_PROPOSAL_TIMEOUT_NANOS = 120_000 * ConsensusScenario.MILLIS;
 
     private ConsensusSimulation() {}
 
@@ -67,10 +67,11 @@ final class ConsensusSimulation {
                 finalProposals.add(command.id());
             }
         }
-        time.advanceNanos(FINAL_PROPOSAL_TIMEOUT_NANOS);
-        for (int second = 0; second < MAX_CATCH_UP_SECONDS && !hasConverged(cluster); second++) {
-            time.advanceMillis(1_000);
-        }
+        long deadline = time.nanos() + FINAL_PROPOSAL_TIMEOUT_NANOS;
+        do {
+            time.advanceNanos(POLL_NANOS);
+        } while (time.nanos() < deadline
+                && !(checker.haveEnded(finalProposals) && hasConverged(cluster)));
         checker.checkFinalState(cluster.hosts(), finalProposals);
         long slots =
                 cluster.hosts().stream()

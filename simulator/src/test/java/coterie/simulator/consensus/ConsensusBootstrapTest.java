@@ -98,6 +98,13 @@ class ConsensusBootstrapTest {
 
     @Test
     void memberThatEnrolsLateIsAdmittedWithTheOthers() {
+        // A lost disk between two steps of the admission would leave only one voter.
+        for (int millis = 0; millis < 30; millis++) {
+            new ConsensusBootstrapTest(protocol).wipeFollowerAfterTheFirstElection(millis);
+        }
+    }
+
+    private void wipeFollowerAfterTheFirstElection(int delayMillis) {
         ConsensusCluster cluster = newCluster(3, ConsensusFault.NONE);
         // n3 asks first. It confirms the other two, but their confirmations are lost.
         List<Long> askers = new ArrayList<>();
@@ -112,14 +119,18 @@ class ConsensusBootstrapTest {
         advanceMillis(1_000);
         cluster.hosts().forEach(ConsensusHost::start);
         for (int millis = 0;
-                millis < 4_000 && cluster.host(1).node().voters().isBootstrapping();
+                millis < 4_000
+                        && cluster.hosts().stream().noneMatch(host -> host.node().isLeading());
                 millis++) {
             advanceMillis(1);
         }
 
-        cluster.host(2).crash();
-        cluster.host(2).wipe();
-        cluster.host(2).start();
+        advanceMillis(delayMillis);
+        ConsensusHost follower = cluster.host(cluster.host(1).node().isLeading() ? 2 : 1);
+        follower.crash();
+        follower.wipe();
+        follower.start();
+        cluster.setDropFilter(_ -> false);
         advanceMillis(10_000);
 
         assertThat(checker.violations()).isEmpty();

@@ -45,7 +45,7 @@ class ConsensusSimulationTest {
                             ConsensusSimulation.run(
                                             ConsensusScenario.of(
                                                     protocol, seed, ConsensusFault.NONE))
-                                    .violatedRules())
+                                    .violations())
                     .as("seed %d", seed)
                     .isEmpty();
         }
