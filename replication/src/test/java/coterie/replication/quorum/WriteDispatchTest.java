@@ -396,6 +396,40 @@ class WriteDispatchTest {
     }
 
     @Test
+    void primaryIsNotItsOwnFallback() {
+        key = findKey(true);
+        fixture.n1().engine().close(() -> {});
+        put();
+        peers().forEach(_ -> reject(Reason.NOT_READY));
+
+        assertThat(outcomes).singleElement().isInstanceOf(Failure.NotReady.class);
+        assertThat(fixture.count(Event.WRITE_COORDINATED_BY_FALLBACK)).isZero();
+    }
+
+    @Test
+    void primaryThatHasDisconnectedMeanwhileIsTriedLast() {
+        put();
+        shard.onDisconnected(peers().get(1));
+        reject(Reason.NOT_READY);
+
+        assertSucceedsWithForward(2);
+        assertThat(recipientOf(forwards().getLast())).isEqualTo(peers().getLast());
+    }
+
+    @Test
+    void writeWithoutRemainingTimeIsNotAttempted() {
+        key = findKey(true);
+        shard.coordinator()
+                .put(
+                        new PutRequest(
+                                key, new Content("a/b", new byte[1]), null, 3, null, null, 0),
+                        outcomes::add);
+        advanceMillis(20);
+
+        assertFailed(Outcome.NOTHING_DONE, 0);
+    }
+
+    @Test
     void forwardedWritesOfAPrimaryKeepTheirOrder() {
         key = findKey(true);
         fixture.diskOfN1().fill(false);
