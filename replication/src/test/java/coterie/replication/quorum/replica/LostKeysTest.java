@@ -1,0 +1,233 @@
+package coterie.replication.quorum.replica;
+
+import static coterie.replication.ShardFixture.N2;
+import static coterie.replication.ShardFixture.siblingsWithCounter;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.LoneShard;
+import coterie.replication.ShardFixture;
+import coterie.replication.api.Losses;
+import coterie.replication.shard.Event;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.storage.LossMarker;
+import coterie.storage.PendingRepair;
+import coterie.storage.RecordLookup;
+import coterie.storage.ReplicatedRecord;
+import coterie.storage.StoredRecord;
+import coterie.storage.version.Siblings;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests when a corrupt record counts as recovered or lost, and how long its loss is remembered. */
+class LostKeysTest {
+
+    private static final NodeId N3 = new NodeId("n3");
+    private static final Key KEY = ShardFixture.key(0);
+
+    private final LoneShard n1 = new LoneShard(3);
+    private final PartitionId partition = n1.partitionOf(KEY);
+    private final PendingRepair marker = LossMarker.KEYS.in(partition);
+    private LostWritesTracker tracker = n1.fixture.n1().lostWritesTracker();
+
+    @BeforeEach
+    void findACorruptRecord() {
+        n1.store(KEY, siblingsWithCounter(1));
+        n1.corrupt(KEY);
+        assertThat(countsForReads()).isFalse();
+        n1.settle();
+    }
+
+    private boolean countsForReads() {
+        return tracker.checkRecord(KEY, n1.read(KEY));
+    }
+
+    private void reply(NodeId peer, Siblings siblings, boolean isVerified) {
+        n1.reply(
+                peer,
+                (id, epoch) ->
+                        new PeerReply.ReadReply(
+                                id,
+                                epoch,
+                                new ReplicatedRecord(siblings, 3),
+                                isVerified,
+                                false,
+                                false));
+    }
+
+    private void noPeerHasTheKey() {
+        List.of(N2, N3).forEach(peer -> reply(peer, Siblings.NONE, true));
+    }
+
+    private void awaitRetry() {
+        n1.fixture.advanceMillis(1_000);
+    }
+
+    private void review() {
+        tracker.reviewLosses(List.of(partition));
+        n1.settle();
+    }
+
+    private void assertUndecided() {
+        assertThat(n1.read(KEY).verified()).isFalse();
+        assertThat(tracker.isKnownLost(KEY)).isFalse();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void recoveryNeedsEveryReplicaAndIsRetriedAfterARejection(PeerReply.Reason reason) {
+        n1.reject(N2, reason);
+        reply(N3, siblingsWithCounter(1), true);
+        assertUndecided();
+
+        awaitRetry();
+        reply(N2, siblingsWithCounter(2), true);
+        reply(N3, Siblings.NONE, true);
+        assertThat(n1.read(KEY))
+                .isEqualTo(
+                        new RecordLookup.Found(
+                                new StoredRecord(siblingsWithCounter(2), 3, null, true)));
+    }
+
+    @Test
+    void unverifiedRepliesCountOnlyWhenTwoRoundsAreEqual() {
+        for (Siblings siblings :
+                List.of(Siblings.NONE, siblingsWithCounter(1), siblingsWithCounter(1))) {
+            assertUndecided();
+            reply(N2, siblings, false);
+            reply(N3, Siblings.NONE, true);
+        }
+
+        assertThat(n1.read(KEY).verified()).isTrue();
+    }
+
+    @Test
+    void recoveryThatIsNotStoredVerifiesNothing() {
+        n1.failNextCommit();
+        List.of(N2, N3).forEach(peer -> reply(peer, siblingsWithCounter(1), true));
+
+        assertUndecided();
+        assertThat(n1.fixture.count(Event.KEY_VERIFIED)).isZero();
+    }
+
+    @Test
+    void keyThatIsWrittenDuringItsRecoveryIsNotLost() {
+        n1.store(KEY, siblingsWithCounter(2));
+        noPeerHasTheKey();
+
+        assertThat(n1.read(KEY).verified()).isTrue();
+        assertThat(tracker.losses()).isEqualTo(Losses.NONE);
+    }
+
+    @Test
+    void partitionMustStayWhileARecoveryCanDecide() {
+        assertThat(tracker.mustKeep(partition)).isTrue();
+
+        n1.shard.onDisconnected(N3);
+        assertThat(tracker.mustKeep(partition)).isFalse();
+    }
+
+    @Test
+    void lostKeyCountsForReadsUntilItIsCorruptAgain() {
+        noPeerHasTheKey();
+        assertThat(countsForReads()).isTrue();
+
+        assertThat(tracker.checkRecord(KEY, RecordLookup.Corrupt.CORRUPT)).isFalse();
+    }
+
+    @Test
+    void markerIsWrittenAgainAfterAFailedCommit() {
+        n1.failNextCommit();
+        noPeerHasTheKey();
+        awaitRetry();
+        assertThat(n1.pendingRepairs()).isEmpty();
+        assertThat(tracker.mustKeep(partition)).isTrue();
+
+        review();
+        assertThat(n1.pendingRepairs()).containsExactly(marker);
+    }
+
+    @Test
+    void nextRunKnowsTheLossFromItsMarkerAndAsksTheReplicasAgain() {
+        noPeerHasTheKey();
+        tracker = n1.fixture.n1().lostWritesTracker();
+        assertThat(tracker.losses().keyCount()).isOne();
+        assertThat(tracker.mustKeep(partition)).isTrue();
+
+        review();
+        assertUndecided();
+        assertThat(tracker.losses().keys()).containsExactly(KEY.toString());
+        assertThat(n1.pendingRepairs()).containsExactly(marker);
+
+        reply(N2, siblingsWithCounter(1), true);
+        reply(N3, Siblings.NONE, true);
+        assertThat(tracker.losses().keys()).isEmpty();
+        review();
+        assertThat(n1.pendingRepairs()).isEmpty();
+    }
+
+    @Test
+    void reviewRecoversALostKeyOnlyOnceItIsWritten() {
+        noPeerHasTheKey();
+        awaitRetry();
+        review();
+        assertThat(n1.fixture.sentTo(N2, PeerRequest.Read.class)).hasSize(1);
+
+        n1.store(KEY, siblingsWithCounter(2));
+        review();
+        noPeerHasTheKey();
+        assertThat(n1.read(KEY).verified()).isTrue();
+    }
+
+    @Test
+    void markerStaysIfOneAcceptanceFailsAndTheNextSucceeds() {
+        noPeerHasTheKey();
+        Key other = n1.keyWhere(key -> !key.equals(KEY) && n1.partitionOf(key).equals(partition));
+        n1.store(other, siblingsWithCounter(1));
+        n1.corrupt(other);
+        tracker.recoverRecord(other);
+        n1.settle();
+        noPeerHasTheKey();
+
+        n1.failNextCommit();
+        tracker.acceptLosses();
+        n1.settle();
+        assertThat(tracker.losses().keys()).hasSize(1);
+        assertThat(n1.pendingRepairs()).containsExactly(marker);
+
+        tracker.acceptLosses();
+        n1.settle();
+        assertThat(tracker.losses()).isEqualTo(Losses.NONE);
+    }
+
+    @Test
+    void scanDoesNotClearAMarkerThatIsNewerThanItself() {
+        noPeerHasTheKey();
+        tracker.acceptLosses();
+        n1.fixture.setEngineCallFilter(call -> !call.equals("Scan")); // holds up the next scan
+        n1.mark(marker);
+
+        assertThat(n1.pendingRepairs()).containsExactly(marker);
+    }
+
+    @Test
+    void silentReplicaDelaysTheRecoveryUntilItResponds() {
+        reply(N2, siblingsWithCounter(1), true);
+        n1.fixture.advanceMillis(RecordRecovery.TIMEOUT_NANOS / 1_000_000);
+        reply(N3, Siblings.NONE, true);
+        assertUndecided();
+        assertThat(tracker.corruptRecords().count()).isOne();
+
+        awaitRetry();
+        List.of(N2, N3).forEach(peer -> reply(peer, siblingsWithCounter(1), true));
+        assertThat(tracker.mustKeep(partition)).isFalse();
+        awaitRetry();
+        assertThat(tracker.corruptRecords().count()).isZero();
+    }
+}

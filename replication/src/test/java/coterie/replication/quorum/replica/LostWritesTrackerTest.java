@@ -1,0 +1,132 @@
+package coterie.replication.quorum.replica;
+
+import static coterie.replication.ShardFixture.N2;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.LoneShard;
+import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.RollbackMessage;
+import coterie.ring.Key;
+import coterie.storage.LossMarker;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests which pending comparisons keep a shard's replies from counting for strict reads. */
+class LostWritesTrackerTest {
+
+    private final LoneShard n1 = new LoneShard(5);
+    private final Key key = n1.keyAt(0);
+    private final LostWritesTracker tracker = n1.fixture.n1().lostWritesTracker();
+
+    private PendingRepair comparisonWith(int position) {
+        return new PendingRepair(
+                n1.partitionOf(key),
+                n1.replicas(key).get(position),
+                PendingRepair.Reason.POSSIBLE_DATA_LOSS);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "2, 3, 1, false",
+        "2, 1, 1, false",
+        "3, 4, 1, false",
+        "3, 3, 2, true",
+        "3, 3, 3, false",
+        "4, 3, 3, true"
+    })
+    void uncomparedPeerMattersIfItMayShareAWriteThatTheReadMustSee(
+            int position, int n, int r, boolean counts) {
+        n1.mark(comparisonWith(position));
+
+        assertThat(tracker.countsForStrictRead(key, n, r)).isEqualTo(counts);
+    }
+
+    @Test
+    void rollbackMattersBeforeItsComparisonsAreRecorded() {
+        n1.change(new PendingRepairChange.RecordRollback());
+
+        assertThat(tracker.countsForStrictRead(key, 3, 2)).isFalse();
+    }
+
+    @Test
+    void comparisonWithAnUnknownPeerStaysUntilThoseWithAllReplicasAreDurable() {
+        n1.mark(PendingRepair.withUnknownPeer(n1.partitionOf(key)));
+        assertThat(tracker.countsForStrictRead(key, 3, 2)).isFalse();
+        assertThat(tracker.countsForStrictRead(n1.keyAt(1), 3, 2)).isTrue();
+
+        n1.failNextCommit();
+        tracker.reschedulePendingRepairs();
+        n1.settle();
+        assertThat(n1.pendingRepairs())
+                .containsExactly(PendingRepair.withUnknownPeer(n1.partitionOf(key)));
+
+        tracker.reschedulePendingRepairs();
+        n1.settle();
+        assertThat(n1.pendingRepairs())
+                .hasSameElementsAs(Stream.of(1, 2, 3, 4).map(this::comparisonWith).toList());
+    }
+
+    @Test
+    void ringChangeOutdatesTheFinishedComparisonsOfAnUnverifiedPartition() {
+        n1.mark(comparisonWith(4));
+        n1.failNextCommit();
+        tracker.onRingChanged();
+        n1.settle();
+        n1.clear(comparisonWith(4));
+        assertThat(tracker.countsForStrictRead(key, 3, 2)).isFalse();
+
+        tracker.reschedulePendingRepairs();
+        n1.settle();
+        assertThat(n1.pendingRepairs()).hasSize(4);
+    }
+
+    @Test
+    void reschedulingClearsNeitherLossMarkersNorOtherPartitions() {
+        PendingRepair marker = LossMarker.ALL_COPIES.in(n1.partitionOf(key));
+        n1.mark(marker);
+        tracker.onRingChanged();
+        assertThat(tracker.countsForStrictRead(key, 3, 2)).isTrue();
+
+        n1.mark(comparisonWith(1));
+        tracker.onRingChanged();
+        PendingRepair other = PendingRepair.withUnknownPeer(n1.partitionOf(n1.keyAt(1)));
+        n1.mark(other);
+        assertThat(n1.pendingRepairs()).contains(marker, other, comparisonWith(2));
+    }
+
+    @Test
+    void reschedulingForAnOlderEpochDoesNotComplete() {
+        PendingRepair unknown = PendingRepair.withUnknownPeer(n1.partitionOf(key));
+        n1.mark(unknown);
+        tracker.reschedulePendingRepairs();
+        n1.beginJoin();
+        n1.settle();
+
+        assertThat(n1.pendingRepairs()).contains(unknown);
+    }
+
+    @Test
+    void restartedNodeDoesNotCountBeforeItsRollbackCheck() {
+        ScriptedCluster cluster = new ScriptedCluster(3, 4);
+        cluster.advanceMillis(1_000);
+        cluster.stop("n1");
+        cluster.setMessageFilter((_, message) -> !(message instanceof RollbackMessage));
+        cluster.start("n1");
+        cluster.node("n1")
+                .peerListener()
+                .onMessage(
+                        N2,
+                        PeerRequest.Read.requiringFullVerification(
+                                1, cluster.membership().epoch(), key));
+        cluster.advanceMillis(10);
+
+        assertThat(cluster.engine("n1").pendingRepairs()).isEmpty();
+        assertThat(cluster.sentBy("n1", PeerReply.ReadReply.class).getLast().verified()).isFalse();
+    }
+}

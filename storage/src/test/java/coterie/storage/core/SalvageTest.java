@@ -1,0 +1,745 @@
+package coterie.storage.core;
+
+import static coterie.storage.EngineHarness.PARTITIONER;
+import static coterie.storage.ShardTable.CHECKSUMS;
+import static coterie.storage.ShardTable.HINTS;
+import static coterie.storage.ShardTable.PENDING_REPAIRS;
+import static coterie.storage.ShardTable.RECORDS;
+import static coterie.storage.ShardTable.REGISTERS;
+import static coterie.storage.ShardTable.SHARD;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.storage.ChangeIndexStep;
+import coterie.storage.CoordinatedWrite;
+import coterie.storage.EngineHarness;
+import coterie.storage.EngineProbe;
+import coterie.storage.LossMarker;
+import coterie.storage.Merge;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange;
+import coterie.storage.RegisterRowProbe;
+import coterie.storage.RegisterUpdateListener;
+import coterie.storage.ReplicatedRecord;
+import coterie.storage.Scan;
+import coterie.storage.ShardTable;
+import coterie.storage.Slot;
+import coterie.storage.Stamp;
+import coterie.storage.StoreHint;
+import coterie.storage.StoredRecord;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.codec.KeyCodec;
+import coterie.storage.map.CounterFolding;
+import coterie.storage.map.MapEntry;
+import coterie.storage.table.RowKeys;
+import coterie.storage.table.SideTableTransaction;
+import coterie.storage.testkit.SimulatedDisk;
+import coterie.storage.version.Actor;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
+import coterie.storage.version.Dot;
+import coterie.storage.version.Sibling;
+import coterie.storage.version.Siblings;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.FieldSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests what a salvage keeps, marks as corrupt and reports as lost, for each table. */
+class SalvageTest {
+
+    static final List<ShardTable> INDEXED = List.of(RECORDS, REGISTERS, HINTS);
+    private static final List<PartitionId> ALL = PARTITIONER.all();
+    private static final PartitionId FIRST = ALL.getFirst();
+    private static final NodeId TARGET = new NodeId("n2");
+    private static final long EXPIRY_MILLIS = 99_000;
+    private static final long SALVAGE_MILLIS = 5_000;
+
+    /** It lies between other keys of its partition, so its gap affects no other partition. */
+    private static final Key KEY = keysOf(FIRST).get(1);
+
+    private final SimulatedHarness harness = new SimulatedHarness(EngineHarness.Bounds.GENEROUS);
+    private final EngineProbe probe = new EngineProbe(harness);
+    private final Set<ShardTable> brokenTrees = EnumSet.noneOf(ShardTable.class);
+    private final List<Map.Entry<byte[], byte[]>> strayRows = new ArrayList<>();
+    private boolean mayLackLastTransaction;
+    private boolean hasChecksums = true;
+    private SimulatedDisk older;
+    private SimulatedDisk intact;
+    private SimulatedDisk damaged;
+    private SimulatedDisk salvaged;
+    private Salvage.Result result;
+
+    private static List<Key> keysOf(PartitionId partition) {
+        return IntStream.range(0, 100)
+                .mapToObj(number -> EngineProbe.key("k" + number))
+                .filter(key -> PARTITIONER.of(key).equals(partition))
+                .limit(3)
+                .sorted(Scan.ORDER)
+                .toList();
+    }
+
+    private static PendingRepair missedHint(PartitionId partition, int peer) {
+        return new PendingRepair(
+                partition, new NodeId("n" + peer), PendingRepair.Reason.MISSED_HINT);
+    }
+
+    @BeforeEach
+    void fillEachTableAndOverwriteOneKey() {
+        List<PendingRepair> repairs =
+                ALL.stream()
+                        .flatMap(partition ->
+                                Stream.of(1, 2, 3).map(peer -> missedHint(partition, peer)))
+                        .toList();
+        harness.engine()
+                .updatePendingRepairs(
+                        new PendingRepairChange.AcknowledgeLostWrites(repairs), () -> {});
+        ALL.forEach(partition -> keysOf(partition).forEach(key -> write(key, "old")));
+        harness.runUntil(harness.engine()::hasAllChecksums);
+        shutDown();
+        older = intact;
+        harness.start();
+        write(KEY, "new");
+        shutDown();
+    }
+
+    /** Writes a record, a hint and a register. */
+    private void write(Key key, String text) {
+        byte[] bytes = RegisterRowProbe.bytes(text);
+        StoredRecord record =
+                probe.store(
+                        key,
+                        new CoordinatedWrite(
+                                null,
+                                new Content("a/b", bytes, EXPIRY_MILLIS),
+                                1,
+                                3,
+                                EngineProbe.LIMITS));
+        harness.engine()
+                .update(
+                        new Slot.Hint(TARGET, key),
+                        new StoreHint(record.toReplicated(), true),
+                        _ -> {});
+        new RegisterRowProbe(harness)
+                .update(
+                        PARTITIONER.of(key),
+                        rows -> {
+                            rows.putPartitionRow(bytes);
+                            rows.put(key, bytes, true);
+                            rows.moveExpiry(key, Value.NEVER, EXPIRY_MILLIS);
+                            return text;
+                        });
+    }
+
+    private void shutDown() {
+        harness.shutDown();
+        intact = harness.disk().copy();
+        damaged = intact.copy();
+    }
+
+    /** Leaves the latest writes only in the damaged disk's log, but in the intact disk's tables. */
+    private void crash() {
+        damaged = harness.disk().copy();
+        harness.crash();
+        intact = harness.disk().copy();
+    }
+
+    private void salvage() throws IOException {
+        DamagedTables tables =
+                new DamagedTables() {
+                    @Override
+                    public boolean forEachRow(
+                            ShardTable table, BiConsumer<byte[], byte[]> visitor) {
+                        damaged.table(table)
+                                .forEach(
+                                        (key, value) -> visitor.accept(key.clone(), value.clone()));
+                        return !brokenTrees.contains(table);
+                    }
+
+                    @Override
+                    public boolean mayLackLastTransaction() {
+                        return mayLackLastTransaction;
+                    }
+
+                    @Override
+                    public void forEachStrayRow(BiConsumer<byte[], byte[]> visitor) {
+                        strayRows.forEach(row -> visitor.accept(row.getKey(), row.getValue()));
+                    }
+                };
+        salvaged = new SimulatedDisk();
+        salvaged.revertLog(damaged);
+        salvaged.revertLogMark(damaged);
+        StorageSettings settings = StorageSettings.defaults(1);
+        var shard =
+                new Salvage.Shard(
+                        PARTITIONER,
+                        ALL,
+                        settings,
+                        hasChecksums,
+                        _ -> EXPIRY_MILLIS,
+                        SALVAGE_MILLIS,
+                        new SplittableRandom(1));
+        result =
+                Salvage.run(
+                        shard,
+                        tables,
+                        salvaged.open(settings),
+                        new SimulatedDisk().open(settings).tables());
+    }
+
+    private static byte[] rowKey(ShardTable table) {
+        return table == HINTS
+                ? RowKeys.hint(new Slot.Hint(TARGET, KEY))
+                : KeyCodec.recordKey(FIRST, KEY);
+    }
+
+    private static ShardTable indexOf(ShardTable table) {
+        return switch (table) {
+            case RECORDS -> ShardTable.LISTING;
+            case REGISTERS -> ShardTable.REGISTER_LISTING;
+            default -> ShardTable.HINT_ORDER;
+        };
+    }
+
+    private void loseRowAndIndex(ShardTable table, byte[] key) {
+        damaged.loseRow(table, key);
+        damaged.table(indexOf(table)).clear();
+    }
+
+    private void loseChecksums(ShardTable table) {
+        damaged.loseRow(CHECKSUMS, ChecksumBlock.rowKey(table, null));
+    }
+
+    private void flipValue(ShardTable table, byte[] key) {
+        byte[] value = damaged.table(table).get(key).clone();
+        value[value.length - 1] ^= 1;
+        damaged.table(table).put(key, value);
+    }
+
+    private void restoreTables(SimulatedDisk from) {
+        Stream.of(ShardTable.values()).forEach(table -> damaged.revertTable(table, from));
+    }
+
+    private static List<String> rows(SimulatedDisk disk, ShardTable table) {
+        HexFormat hex = HexFormat.of();
+        return disk.table(table).entrySet().stream()
+                .map(row -> hex.formatHex(row.getKey()) + "=" + hex.formatHex(row.getValue()))
+                .toList();
+    }
+
+    private static ShardState state(SimulatedDisk disk) throws MalformedException {
+        return ShardState.decode(ByteBuffer.wrap(disk.table(SHARD).firstEntry().getValue()));
+    }
+
+    private List<PartitionId> marked(Function<PartitionId, PendingRepair> marker) {
+        return ALL.stream()
+                .filter(partition ->
+                        salvaged.table(PENDING_REPAIRS)
+                                .containsKey(RowKeys.pendingRepair(marker.apply(partition))))
+                .toList();
+    }
+
+    private void assertLosses(
+            List<PartitionId> records, List<PartitionId> votes, List<PartitionId> toCompare) {
+        assertThat(result.lostRecords()).as("lost records").containsExactlyElementsOf(records);
+        assertThat(marked(LossMarker.LOCAL_COPIES::in)).as("loss markers").isEqualTo(records);
+        assertThat(result.lostVotes()).as("lost votes").containsExactlyElementsOf(votes);
+        assertThat(ALL)
+                .as("void partitions")
+                .filteredOn(partition ->
+                        !salvaged.table(REGISTERS).containsKey(RowKeys.partition(partition)))
+                .isEqualTo(votes);
+        assertThat(marked(PendingRepair::withUnknownPeer)).as("to compare").isEqualTo(toCompare);
+    }
+
+    private void assertGap(ShardTable table, List<PartitionId> partitions) {
+        switch (table) {
+            case RECORDS -> assertLosses(partitions, List.of(), partitions);
+            case REGISTERS -> assertLosses(List.of(), partitions, List.of());
+            default -> assertLosses(List.of(), List.of(), ALL); // hints are ordered by target
+        }
+    }
+
+    private void assertNothingLost() throws MalformedException {
+        assertLosses(List.of(), List.of(), List.of());
+        for (ShardTable table : List.of(RECORDS, REGISTERS, HINTS, PENDING_REPAIRS)) {
+            assertThat(rows(salvaged, table)).as("%s", table).isEqualTo(rows(intact, table));
+        }
+        assertThat(state(salvaged).isCleanShutdown()).isTrue();
+    }
+
+    private void assertEverythingLost() throws MalformedException {
+        assertLosses(ALL, ALL, ALL);
+        assertThat(result.rows()).isZero();
+        assertThat(state(salvaged).mayHaveLostData()).isTrue();
+    }
+
+    private void assertOnlyCorruptRow(ShardTable table, byte[] key) {
+        assertThat(salvaged.table(table).get(key)).isEmpty();
+        assertThat(result.corruptRows()).isEqualTo(1);
+        assertThat(salvaged.table(indexOf(table))).hasSameSizeAs(intact.table(indexOf(table)));
+    }
+
+    @Test
+    void intactTablesAreCopiedUnderANewIncarnation() throws Exception {
+        salvage();
+
+        assertNothingLost();
+        assertThat(salvaged.table(CHECKSUMS)).isNotEmpty();
+        assertThat(state(salvaged).mayHaveLostData()).isFalse();
+        assertThat(state(salvaged).commitNumber()).isEqualTo(state(intact).commitNumber());
+        assertThat(state(salvaged).sequence()).isEqualTo(state(intact).sequence());
+        assertThat(state(salvaged).incarnation()).isNotEqualTo(state(intact).incarnation());
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            names = {
+                "LISTING",
+                "REGISTER_LISTING",
+                "HINT_ORDER",
+                "TOMBSTONES",
+                "EXPIRIES",
+                "FOLDS"
+            })
+    void lostIndexIsRebuilt(ShardTable index) throws Exception {
+        harness.start();
+        probe.store(EngineProbe.key("deleted"), EngineProbe.delete());
+        Siblings totals = Siblings.NONE;
+        for (int actor = 1; actor <= CounterFolding.MAX_UNFOLDED_TOTALS + 1; actor++) {
+            Content total = MapEntry.counter("n", "id" + actor, 1).toContent();
+            totals =
+                    totals.write(
+                            CausalContext.EMPTY,
+                            new Sibling(new Dot(new Actor(actor, 1), 1), 1, total));
+        }
+        probe.store(EngineProbe.key("map"), new Merge(new ReplicatedRecord(totals, 3), false));
+        shutDown();
+        damaged.table(index).clear();
+        salvage();
+
+        assertNothingLost();
+        assertThat(salvaged.table(index).keySet())
+                .isNotEmpty()
+                .containsExactlyElementsOf(intact.table(index).keySet());
+    }
+
+    @Test
+    void salvagedTombstoneNeedsANewPurgeProof() throws Exception {
+        harness.start();
+        StoredRecord tombstone = probe.store(KEY, EngineProbe.delete());
+        shutDown();
+        salvage();
+
+        assertThat(salvaged.table(ShardTable.TOMBSTONES).values())
+                .containsExactly(
+                        SideTableTransaction.purgeRow(
+                                tombstone, state(salvaged).commitNumber(), SALVAGE_MILLIS));
+    }
+
+    @Test
+    void replayLeavesNoPartOfAChangeIndex() throws Exception {
+        harness.start();
+        harness.engine()
+                .buildChangeIndex(
+                        new ChangeIndexStep("b", 1, _ -> new Stamp(1, 1, 1)),
+                        RegisterUpdateListener.of(_ -> {}, () -> {}));
+        write(KEY, "logged");
+        crash();
+        salvage();
+
+        assertThat(intact.table(ShardTable.CHANGES)).isNotEmpty();
+        assertThat(salvaged.table(ShardTable.CHANGES)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @FieldSource("INDEXED")
+    void outdatedRowBecomesCorruptEvenWithoutItsIndex(ShardTable table) throws Exception {
+        damaged.table(table).put(rowKey(table), older.table(table).get(rowKey(table)));
+        salvage();
+        assertOnlyCorruptRow(table, rowKey(table));
+
+        damaged.table(indexOf(table)).clear();
+        salvage();
+        assertOnlyCorruptRow(table, rowKey(table));
+        assertLosses(List.of(), List.of(), List.of());
+    }
+
+    @ParameterizedTest
+    @FieldSource("INDEXED")
+    void rowWithAFlippedKeyIsNamedByItsIndexEvenWithoutChecksums(ShardTable table)
+            throws Exception {
+        damaged.flipKey(table, rowKey(table));
+        salvage();
+        assertOnlyCorruptRow(table, rowKey(table));
+        assertLosses(List.of(), List.of(), List.of());
+
+        loseChecksums(table);
+        salvage();
+        assertThat(salvaged.table(table).get(rowKey(table))).isEmpty();
+    }
+
+    @ParameterizedTest
+    @FieldSource("INDEXED")
+    void rowThatNothingNamesLeavesAGap(ShardTable table) throws Exception {
+        loseRowAndIndex(table, rowKey(table));
+        salvage();
+
+        assertGap(table, List.of(FIRST));
+        assertThat(marked(LossMarker.SINGLE_COPIES::in)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @FieldSource("INDEXED")
+    void lostLastRowLeavesAGap(ShardTable table) throws Exception {
+        loseRowAndIndex(table, damaged.table(table).lastKey());
+        salvage();
+
+        assertGap(table, List.of(ALL.getLast()));
+    }
+
+    @Test
+    void gapMayHaveHeldOnlyCopiesIfTheShardHasAny() throws Exception {
+        harness.start();
+        probe.store(
+                EngineProbe.key("single"),
+                new CoordinatedWrite(null, Tombstone.TOMBSTONE, 1, 1, EngineProbe.LIMITS));
+        shutDown();
+        loseRowAndIndex(RECORDS, rowKey(RECORDS));
+        salvage();
+
+        assertThat(marked(LossMarker.SINGLE_COPIES::in)).containsExactly(FIRST);
+    }
+
+    @ParameterizedTest
+    @FieldSource("INDEXED")
+    void rowThatTheChecksumsDoNotListIsDropped(ShardTable table) throws Exception {
+        harness.start();
+        write(EngineProbe.key("unlisted"), "v");
+        harness.shutDown();
+        damaged.table(table).putAll(harness.disk().table(table));
+        damaged.table(table).putAll(intact.table(table));
+        salvage();
+        assertNothingLost();
+
+        damaged.revertTable(table, intact);
+        damaged.revertTable(indexOf(table), harness.disk());
+        damaged.loseRow(table, rowKey(table));
+        salvage();
+        assertOnlyCorruptRow(table, rowKey(table));
+    }
+
+    @ParameterizedTest
+    @FieldSource("INDEXED")
+    void rowsWithoutChecksumsAreKeptIfValidButNotTrusted(ShardTable table) throws Exception {
+        loseChecksums(table);
+        flipValue(table, rowKey(table));
+        salvage();
+
+        assertOnlyCorruptRow(table, rowKey(table));
+        assertGap(table == REGISTERS ? REGISTERS : HINTS, ALL);
+    }
+
+    @ParameterizedTest
+    @FieldSource("INDEXED")
+    void onlyAnIntactIndexContradictsRowsWithoutChecksums(ShardTable table) throws Exception {
+        loseChecksums(table);
+        damaged.table(indexOf(table)).clear();
+        salvage();
+        assertThat(salvaged.table(table).get(rowKey(table))).isEmpty();
+
+        brokenTrees.add(indexOf(table));
+        salvage();
+        assertThat(salvaged.table(table).get(rowKey(table)))
+                .isEqualTo(intact.table(table).get(rowKey(table)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"RECORDS, RECORDS", "LISTING, LISTING", "RECORDS, LISTING"})
+    void recordsWithoutChecksumsAreLostOnlyIfBothTreesAreBroken(ShardTable one, ShardTable other)
+            throws Exception {
+        loseChecksums(RECORDS);
+        brokenTrees.addAll(List.of(one, other));
+        salvage();
+
+        assertLosses(one == other ? List.of() : ALL, List.of(), ALL);
+    }
+
+    @Test
+    void lostChecksumBlockAffectsOnlyItsOwnRange() throws Exception {
+        harness.start();
+        for (int number = 0; number < 3 * ChecksumBlock.MAX_ENTRIES; number++) {
+            harness.engine()
+                    .update(
+                            EngineProbe.key("more" + number),
+                            EngineProbe.write(null, "v"),
+                            _ -> {});
+        }
+        shutDown();
+        damaged.table(CHECKSUMS).pollFirstEntry();
+        salvage();
+
+        assertLosses(List.of(), List.of(), List.of(FIRST));
+        assertThat(rows(salvaged, RECORDS)).isEqualTo(rows(intact, RECORDS));
+    }
+
+    @Test
+    void checksumsThatAreStillPendingProveNothing() throws Exception {
+        ChecksumBlock pending = ChecksumBlock.pending(RECORDS, 1, new byte[0]);
+        damaged.table(CHECKSUMS).put(pending.rowKey(), pending.encode());
+        salvage();
+
+        assertLosses(List.of(), List.of(), ALL);
+        assertThat(rows(salvaged, RECORDS)).isEqualTo(rows(intact, RECORDS));
+    }
+
+    @Test
+    void flippedBitInAChecksumBlockIsCorrected() throws Exception {
+        flipValue(CHECKSUMS, ChecksumBlock.rowKey(RECORDS, null));
+        damaged.flipKey(CHECKSUMS, ChecksumBlock.rowKey(REGISTERS, null));
+        salvage();
+
+        assertNothingLost();
+    }
+
+    @Test
+    void rowsWithImpossibleKeysAreDropped() throws Exception {
+        byte[] misplaced = KeyCodec.recordKey(ALL.getLast(), KEY);
+        for (ShardTable table : INDEXED) {
+            loseChecksums(table);
+            for (byte[] key : List.of(new byte[0], new byte[] {0, 9}, new byte[3], misplaced)) {
+                Stream.of(table, indexOf(table), CHECKSUMS)
+                        .forEach(each -> damaged.table(each).put(key, new byte[1]));
+            }
+        }
+        damaged.table(RECORDS).put(RowKeys.partition(FIRST), new byte[1]);
+        Key invented = EngineProbe.key("invented");
+        damaged.table(ShardTable.LISTING)
+                .put(RowKeys.listing(PARTITIONER.of(invented), "b", invented.bytes()), new byte[0]);
+        damaged.table(ShardTable.REGISTER_LISTING)
+                .put(
+                        RowKeys.listing(
+                                ALL.get(1 - PARTITIONER.of(invented).value()),
+                                "b",
+                                invented.bytes()),
+                        new byte[0]);
+        loseChecksums(ShardTable.REGISTER_LISTING);
+        salvage();
+
+        assertThat(result.corruptRows()).isZero();
+    }
+
+    @ParameterizedTest
+    @FieldSource("INDEXED")
+    void strayRowIsUsedOnlyIfCurrentChecksumsVerifyIt(ShardTable table) throws Exception {
+        damaged.loseRow(table, rowKey(table));
+        strayRows.addAll(intact.table(table).entrySet());
+        strayRows.addAll(older.table(table).entrySet());
+        salvage();
+        assertNothingLost();
+
+        brokenTrees.add(CHECKSUMS);
+        salvage();
+        assertOnlyCorruptRow(table, rowKey(table));
+
+        brokenTrees.clear();
+        loseChecksums(SHARD);
+        salvage();
+        assertOnlyCorruptRow(table, rowKey(table));
+    }
+
+    @Test
+    void lostPartitionRowBecomesCorruptAndSparesThePreviousPartition() throws Exception {
+        damaged.loseRow(REGISTERS, RowKeys.partition(ALL.getLast()));
+        salvage();
+
+        assertOnlyCorruptRow(REGISTERS, RowKeys.partition(ALL.getLast()));
+        assertLosses(List.of(), List.of(), List.of());
+    }
+
+    @Test
+    void neitherTheReplayNorTheNextSalvageRestoresAVoidPartition() throws Exception {
+        harness.start();
+        write(keysOf(FIRST).getFirst(), "logged");
+        crash();
+        loseRowAndIndex(REGISTERS, rowKey(REGISTERS));
+        salvage();
+
+        assertGap(REGISTERS, List.of(FIRST));
+
+        damaged = salvaged.copy();
+        flipValue(REGISTERS, damaged.table(REGISTERS).lastKey());
+        salvage();
+        assertThat(salvaged.table(REGISTERS).get(RowKeys.partition(FIRST))).isNull();
+    }
+
+    @Test
+    void corruptOrLostPendingRepairBecomesAComparisonWithAllReplicas() throws Exception {
+        byte[] key = RowKeys.pendingRepair(missedHint(FIRST, 2));
+        flipValue(PENDING_REPAIRS, key);
+        salvage();
+        assertLosses(List.of(), List.of(), List.of(FIRST));
+        assertThat(salvaged.table(PENDING_REPAIRS).get(key)).isNull();
+
+        damaged.loseRow(PENDING_REPAIRS, key);
+        salvage();
+        assertLosses(List.of(), List.of(), List.of(FIRST));
+
+        loseChecksums(PENDING_REPAIRS);
+        salvage();
+        assertLosses(List.of(), List.of(), ALL);
+    }
+
+    @Test
+    void pendingRepairThatTheChecksumsDoNotListBecomesAComparison() throws Exception {
+        damaged.table(PENDING_REPAIRS)
+                .put(RowKeys.pendingRepair(missedHint(FIRST, 4)), RowKeys.encodeLong(1));
+        salvage();
+
+        assertLosses(List.of(), List.of(), List.of(FIRST));
+    }
+
+    @Test
+    void tablesThatHaveGoneBackGiveNothingWithOrWithoutTheirState() throws Exception {
+        restoreTables(older);
+        salvage();
+        assertEverythingLost();
+        assertThat(state(salvaged).commitNumber()).isEqualTo(state(intact).commitNumber());
+
+        mayLackLastTransaction = true;
+        salvage();
+        assertEverythingLost();
+
+        mayLackLastTransaction = false;
+        damaged.table(SHARD).clear();
+        salvage();
+        assertEverythingLost();
+    }
+
+    @Test
+    void logIsReplayedEvenIfTheTablesGiveNothing() throws Exception {
+        harness.start();
+        probe.store(EngineProbe.key("logged"), EngineProbe.write(null, "v"));
+        crash();
+        restoreTables(older);
+        salvage();
+
+        assertLosses(ALL, ALL, ALL);
+        assertThat(result.rows()).isEqualTo(1);
+    }
+
+    @Test
+    void currentTreesOverruleAnOldStateUnlessItIsVerified() throws Exception {
+        damaged.revertTable(SHARD, older);
+        salvage();
+        assertNothingLost();
+        assertThat(state(salvaged).mayHaveLostData()).isTrue();
+
+        byte[] block = ChecksumBlock.rowKey(SHARD, null);
+        damaged.table(CHECKSUMS).put(block, older.table(CHECKSUMS).get(block));
+        salvage();
+        assertEverythingLost();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"checksums of the trees", "mark", "last transaction"})
+    void treesCannotDateTablesThatAlsoLack(String evidence) throws Exception {
+        damaged.table(SHARD).clear();
+        switch (evidence) {
+            case "mark" -> damaged.revertLogMark(new SimulatedDisk());
+            case "last transaction" -> mayLackLastTransaction = true;
+            default -> loseChecksums(ShardTable.TREES);
+        }
+        salvage();
+
+        assertEverythingLost();
+    }
+
+    @Test
+    void hiddenStartCostsNothing() throws Exception {
+        SimulatedDisk beforeStart = intact;
+        harness.start();
+        write(KEY, "logged");
+        crash();
+        restoreTables(beforeStart);
+        mayLackLastTransaction = true;
+        salvage();
+
+        assertNothingLost();
+        assertThat(state(salvaged).mayHaveLostData()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void hiddenFlushIsRepeatedFromALogWithoutAGap(int entries) throws Exception {
+        harness.start();
+        SimulatedDisk beforeFlush = harness.disk().copy();
+        keysOf(FIRST).subList(0, entries).forEach(key -> probe.store(key, EngineProbe.delete()));
+        harness.requestFlush();
+        while (harness.step()) {
+            // The flush completes, and the log releases its entries.
+        }
+        crash();
+        restoreTables(beforeFlush);
+        salvage();
+        assertEverythingLost();
+
+        mayLackLastTransaction = true;
+        salvage();
+        assertNothingLost();
+
+        ShardState stored = state(damaged);
+        ShardState beforeGap =
+                new ShardState(0, 0, false, stored.commitNumber() - 1, false, stored.runId());
+        damaged.table(SHARD).put(Tables.STATE_KEY, beforeGap.encode());
+        salvage();
+        assertEverythingLost();
+    }
+
+    @Test
+    void startedFlushRevealsThatTheLogHasLostEntries() throws Exception {
+        harness.start();
+        damaged = harness.disk().copy();
+        damaged.table(SHARD)
+                .put(
+                        Tables.PARTIAL_FLUSH_KEY,
+                        RowKeys.encodeLong(state(damaged).commitNumber() + 1));
+        salvage();
+
+        assertThat(state(salvaged).mayHaveLostData()).isTrue();
+        assertThat(marked(LossMarker.LOCAL_COPIES::in)).isEqualTo(ALL);
+    }
+
+    @Test
+    void olderFormatKeepsItsUnlistedRegistersAndGainsNoChecksums() throws Exception {
+        Key unlisted = Key.of(Key.INTERNAL_BUCKET_PREFIX + "b", new byte[1]);
+        byte[] key = KeyCodec.recordKey(PARTITIONER.of(unlisted), unlisted);
+        damaged.table(REGISTERS).put(key, damaged.table(REGISTERS).get(rowKey(REGISTERS)));
+        damaged.disableChecksums();
+        hasChecksums = false;
+        salvage();
+
+        assertThat(salvaged.table(REGISTERS).get(key)).isNotEmpty();
+        assertThat(salvaged.table(CHECKSUMS)).isEmpty();
+    }
+}
