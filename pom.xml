@@ -69,6 +69,8 @@
         <openapi-generator.version>7.27.0</openapi-generator.version>
         <opentelemetry.version>1.69.1</opentelemetry.version>
         <picocli.version>4.7.7</picocli.version>
+        <pitest.version>1.30.2</pitest.version>
+        <pitest-junit5.version>1.2.3</pitest-junit5.version>
         <selenium.version>4.53.0</selenium.version>
         <slf4j.version>2.0.17</slf4j.version>
         <snakeyaml.version>2.5</snakeyaml.version>
@@ -405,6 +407,33 @@
                     <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-site-plugin</artifactId>
                     <version>3.21.0</version>
+                </plugin>
+                <plugin>
+                    <!-- Mutation testing. The profile "mutations" of a module has one execution for each area, with
+                         only that area's tests, because a surviving mutant runs every test that reaches it. -->
+                    <groupId>org.pitest</groupId>
+                    <artifactId>pitest-maven</artifactId>
+                    <version>${pitest.version}</version>
+                    <dependencies>
+                        <dependency>
+                            <groupId>org.pitest</groupId>
+                            <artifactId>pitest-junit5-plugin</artifactId>
+                            <version>${pitest-junit5.version}</version>
+                        </dependency>
+                    </dependencies>
+                    <configuration>
+                        <!-- Dropping one condition is subtler than negating it, which nearly any test detects. -->
+                        <mutators>REMOVE_CONDITIONALS,VOID_METHOD_CALLS,TRUE_RETURNS</mutators>
+                        <avoidCallsTo>org.slf4j,java.lang.System$Logger</avoidCallsTo>
+                        <!-- What a seed detects changes with every change of the schedule. -->
+                        <excludedTestClasses>*SimulationTest</excludedTestClasses>
+                        <excludedGroups>ci,long</excludedGroups>
+                        <parseSurefireConfig>false</parseSurefireConfig>
+                        <parseSurefireArgLine>false</parseSurefireArgLine>
+                        <argLine>${jvm.access.flags} -ea -Xms512m -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1
+                            -Dproperty.percent=1</argLine>
+                        <outputFormats>HTML,XML</outputFormats>
+                    </configuration>
                 </plugin>
             </plugins>
         </pluginManagement>

@@ -27,6 +27,7 @@ jobs:
           - regions
           - properties
           - fuzzing
+          - mutations
           - soak
           - processes
           - end-to-end
