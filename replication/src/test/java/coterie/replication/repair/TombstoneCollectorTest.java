@@ -384,4 +384,27 @@ class TombstoneCollectorTest {
 
         assertDeclines(TOMBSTONE);
     }
+
+    @Test
+    void tombstoneCanBePurgedOnceTheFeedNoLongerRetainsIt() {
+        n1.apply(new Command.SetBucket("b", BucketProperties.DEFAULT.withFeed(60_000, 1)));
+        prove();
+        assertDeclines(TOMBSTONE);
+        n1.fixture.advanceMillis(n1.context.feedRetentionMillis(key));
+
+        assertThat(consentsTo(Phase.AGREE, TOMBSTONE)).isTrue();
+    }
+
+    @Test
+    void rejectedScanDoesNotStopLaterPurges() {
+        n1.fixture.setEngineCallFilter(call -> !call.equals("TombstoneScan"));
+        prove();
+        assertThat(n1.sent(CollectTombstones.class)).isEmpty();
+        n1.fixture.setEngineCallFilter(_ -> true);
+        reportNoHints(N1, N2, N3);
+        allConsent();
+        allConsent();
+
+        assertThat(isPurged()).isTrue();
+    }
 }

@@ -716,6 +716,24 @@ class SalvageTest {
         assertEverythingLost();
     }
 
+    /** Peers would take a lower number for a rollback of the whole node. */
+    @Test
+    void commitNumberSurvivesALostLog() throws Exception {
+        harness.start();
+        SimulatedDisk beforeWrites = harness.disk().copy();
+        for (int i = 0; i < 10; i++) {
+            probe.store(KEY, EngineProbe.delete());
+        }
+        long commit = harness.engine().lastCommitNumber();
+        crash();
+        damaged.revertLog(beforeWrites);
+
+        salvage();
+
+        assertThat(state(salvaged).mayHaveLostData()).isTrue();
+        assertThat(state(salvaged).commitNumber()).isGreaterThanOrEqualTo(commit);
+    }
+
     @Test
     void startedFlushRevealsThatTheLogHasLostEntries() throws Exception {
         harness.start();
