@@ -2,6 +2,7 @@ package coterie.simulator.cluster;
 
 import coterie.replication.shard.Event;
 import coterie.ring.Membership;
+import coterie.storage.core.CorruptShardException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -129,6 +130,29 @@ public final class Simulation {
     }
 
     private Result run(Consumer<RingChangeScript> scriptSetup, boolean awaitsHealing) {
+        try {
+            runPhases(scriptSetup, awaitsHealing);
+        } catch (CorruptShardException e) {
+            if (!awaitsHealing) {
+                throw e; // the caller would continue to use the cluster
+            }
+            // No injected failure is that severe, and the run cannot heal without the node.
+            cluster.violations()
+                    .report(Rule.NO_NODE_BREAKS, "a shard cannot be opened: " + e.getMessage());
+        }
+        return new Result(
+                cluster.scenario(),
+                trace.hash(),
+                trace.eventCount(),
+                cluster.responseCount(),
+                cluster.failureCount(),
+                cluster.violations().toList(),
+                cluster.eventCounts(),
+                cluster.coverageEvents(),
+                cluster.metadataChecker().latestMetadata().membership());
+    }
+
+    private void runPhases(Consumer<RingChangeScript> scriptSetup, boolean awaitsHealing) {
         cluster.machines().forEach(Machine::start);
         runWhile(() ->
                 scheduler.now() < READY_TIMEOUT_NANOS
@@ -149,16 +173,6 @@ public final class Simulation {
         operator.stop();
         healing.start();
         runWhile(() -> awaitsHealing && !healing.isDone());
-        return new Result(
-                cluster.scenario(),
-                trace.hash(),
-                trace.eventCount(),
-                cluster.responseCount(),
-                cluster.failureCount(),
-                cluster.violations().toList(),
-                cluster.eventCounts(),
-                cluster.coverageEvents(),
-                cluster.metadataChecker().latestMetadata().membership());
     }
 
     private int ringChangeCount() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.testkit.Seeds;
 import coterie.replication.testkit.VersionPlan;
+import coterie.storage.core.CorruptShardException;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -109,6 +110,22 @@ class SimulationTest {
     void someSeedsUpgradeWhileTheClientsAreRunning() {
         assertThat(messagesOf(firstSeedWith(new VersionPlan(ClusterVersion.V0_1, true))))
                 .containsSubsequence("Replicate", "upgrade", "ReplicateDelta");
+    }
+
+    @Test
+    void corruptShardIsReportedAsAViolationOfItsSeed() {
+        Simulation.Result result =
+                Simulation.run(
+                        Scenario.forScript(1, 0, 0, PlantedFault.NONE),
+                        (_, _, _) -> {},
+                        script ->
+                                script.after(
+                                        1,
+                                        () -> {
+                                            throw new CorruptShardException("planted");
+                                        }));
+
+        assertThat(result.violated(Rule.NO_NODE_BREAKS)).isTrue();
     }
 
     @Test
