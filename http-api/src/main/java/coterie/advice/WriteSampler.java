@@ -138,8 +138,10 @@ public final class WriteSampler implements KeyValueStore {
         PreferenceList list =
                 cluster.preferenceList(
                         cluster.ring().partitioner().of(request.key()),
-                        request.n() == null ? bucket.n() : request.n(),
-                        request.kind() == null ? bucket.kind() : request.kind());
+                        request.options().n() == null ? bucket.n() : request.options().n(),
+                        request.options().kind() == null
+                                ? bucket.kind()
+                                : request.options().kind());
         List<NodeId> replicas = new ArrayList<>(list.primaries());
         if (!replicas.remove(cluster.self())) {
             return List.of();

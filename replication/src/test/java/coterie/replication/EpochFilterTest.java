@@ -6,6 +6,7 @@ import coterie.replication.api.KeyWrite;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.WriteOptions;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.testkit.TestMetadata;
 import coterie.replication.transport.message.PeerReply;
@@ -133,7 +134,7 @@ class EpochFilterTest {
                 new QuorumSpec(3, ReplicaCount.Symbolic.ONE, Quorum.Kind.SLOPPY),
                 TIMEOUT_MILLIS,
                 false,
-                false,
+                WriteOptions.DEFAULT,
                 0);
     }
 

@@ -16,6 +16,7 @@ import coterie.replication.api.PutRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.RequestTrace;
+import coterie.replication.api.WriteOptions;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.metadata.ClusterVersion;
@@ -79,13 +80,14 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                         action,
                         context == null ? null : context.context(),
                         context == null ? null : context.latestMillis(),
-                        options.n(),
-                        options.requiredReplicas(),
-                        options.kind(),
+                        new WriteOptions(
+                                options.n(),
+                                options.requiredReplicas(),
+                                options.kind(),
+                                options.precedingR(),
+                                options.overwrite()),
                         timeoutNanos,
-                        trace,
-                        options.precedingR(),
-                        options.overwrite()),
+                        trace),
                 listener);
     }
 

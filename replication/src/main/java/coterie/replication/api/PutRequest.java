@@ -12,28 +12,17 @@ import org.jspecify.annotations.Nullable;
  * @param context the client's causal context, or null for none
  * @param latestWriteMillis the greatest write time that the client has seen, or null; used only
  *     with last-write-wins
- * @param n the requested N, or null for the bucket's default
- * @param w the requested W, or null for the bucket's default
- * @param kind the requested kind of quorum, or null for the bucket's default
  * @param timeoutNanos the timeout, counted from when the node accepts the request
  * @param trace records the request's steps, or null
- * @param r the R of the read that precedes a touch, or a delete or overwrite without a context;
- *     null for the bucket's default
- * @param overwrite whether a put without a context replaces the key's values, or null for the
- *     bucket's default
  */
 public record PutRequest(
         Key key,
         KeyWrite action,
         @Nullable CausalContext context,
         @Nullable Long latestWriteMillis,
-        @Nullable Integer n,
-        @Nullable ReplicaCount w,
-        Quorum.@Nullable Kind kind,
+        WriteOptions options,
         long timeoutNanos,
-        @Nullable RequestTrace trace,
-        @Nullable ReplicaCount r,
-        @Nullable Boolean overwrite) {
+        @Nullable RequestTrace trace) {
 
     /** Creates a write that leaves R and overwriting to the bucket. */
     public PutRequest(
@@ -46,7 +35,14 @@ public record PutRequest(
             Quorum.@Nullable Kind kind,
             long timeoutNanos,
             @Nullable RequestTrace trace) {
-        this(key, action, context, latestWriteMillis, n, w, kind, timeoutNanos, trace, null, null);
+        this(
+                key,
+                action,
+                context,
+                latestWriteMillis,
+                new WriteOptions(n, w, kind, null, null),
+                timeoutNanos,
+                trace);
     }
 
     /** Creates an untraced put or delete, for a client that has seen no write time. */
@@ -72,44 +68,22 @@ public record PutRequest(
     }
 
     public PutRequest withTimeout(long nanos) {
-        return new PutRequest(
-                key, action, context, latestWriteMillis, n, w, kind, nanos, trace, r, overwrite);
+        return new PutRequest(key, action, context, latestWriteMillis, options, nanos, trace);
     }
 
     /** Returns a copy with another client context and latest write time. */
     public PutRequest withContext(CausalContext newContext, @Nullable Long millis) {
-        return new PutRequest(
-                key, action, newContext, millis, n, w, kind, timeoutNanos, trace, r, overwrite);
+        return new PutRequest(key, action, newContext, millis, options, timeoutNanos, trace);
     }
 
     public PutRequest withTrace(RequestTrace newTrace) {
         return new PutRequest(
-                key,
-                action,
-                context,
-                latestWriteMillis,
-                n,
-                w,
-                kind,
-                timeoutNanos,
-                newTrace,
-                r,
-                overwrite);
+                key, action, context, latestWriteMillis, options, timeoutNanos, newTrace);
     }
 
     public PutRequest withAction(KeyWrite newAction) {
         return new PutRequest(
-                key,
-                newAction,
-                context,
-                latestWriteMillis,
-                n,
-                w,
-                kind,
-                timeoutNanos,
-                trace,
-                r,
-                overwrite);
+                key, newAction, context, latestWriteMillis, options, timeoutNanos, trace);
     }
 
     public PutRequest withOverwrite(boolean replaces) {
@@ -118,22 +92,14 @@ public record PutRequest(
                 action,
                 context,
                 latestWriteMillis,
-                n,
-                w,
-                kind,
+                options.withOverwrite(replaces),
                 timeoutNanos,
-                trace,
-                r,
-                replaces);
+                trace);
     }
 
     /** The read that this write may need first. */
     public GetRequest precedingRead(
             @Nullable CausalContext minContext, QuorumSpec quorum, long nanos) {
         return new GetRequest(key, minContext, null, null, quorum.kind(), nanos, trace);
-    }
-
-    public boolean overwrites() {
-        return overwrite != null && overwrite;
     }
 }

@@ -15,6 +15,7 @@ import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.RequestTrace;
+import coterie.replication.api.WriteOptions;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.quorum.replica.PrunedContextEntries;
 import coterie.replication.quorum.replica.Replica;
@@ -233,7 +234,8 @@ public final class Coordinator {
     }
 
     public void put(PutRequest request, Consumer<WriteOutcome> listener) {
-        if (mustAwaitSessionSupport(request.kind())) {
+        WriteOptions options = request.options();
+        if (mustAwaitSessionSupport(options.kind())) {
             awaitSessionSupport(
                     request.timeoutNanos(),
                     listener,
@@ -241,13 +243,13 @@ public final class Coordinator {
             return;
         }
         BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
-        int memberCount = listSize(request.kind(), bucket);
+        int memberCount = listSize(options.kind(), bucket);
         QuorumSpec quorum =
                 QuorumSpec.fromRequest(
-                        request.n(), request.w(), request.kind(), bucket.w(), bucket, memberCount);
+                        options.n(), options.w(), options.kind(), bucket.w(), bucket, memberCount);
         if (quorum == null) {
             listener.accept(
-                    invalidQuorum(request.n(), request.w(), bucket.w(), bucket, memberCount));
+                    invalidQuorum(options.n(), options.w(), bucket.w(), bucket, memberCount));
         } else if (checkLease(quorum, listener) && shard.requestLimiter().admitOrReject(listener)) {
             Consumer<WriteOutcome> trackedListener =
                     shard.requestLimiter().releaseOnCompletion(listener);
@@ -256,7 +258,7 @@ public final class Coordinator {
             } else {
                 // A context says exactly what the write replaces.
                 put(
-                        request.overwrites() ? request.withOverwrite(false) : request,
+                        options.overwrites() ? request.withOverwrite(false) : request,
                         quorum,
                         trackedListener);
             }
@@ -324,13 +326,9 @@ public final class Coordinator {
                             request.action(),
                             request.context(),
                             request.latestMillis(),
-                            request.quorum().n(),
-                            request.quorum().count(),
-                            request.quorum().kind(),
+                            request.options(),
                             request.timeoutMillis() * 1_000_000L,
-                            request.isTraced() ? new RequestTrace() : null,
-                            null,
-                            request.overwrites());
+                            request.isTraced() ? new RequestTrace() : null);
             Consumer<PeerReply> respond =
                     Tracer.withTraceReply(
                             shard,

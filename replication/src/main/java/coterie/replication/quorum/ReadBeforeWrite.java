@@ -62,7 +62,8 @@ final class ReadBeforeWrite {
         return request.context() == null
                 && request.action() instanceof KeyWrite.Store
                 && (request.action().isDelete()
-                        || Objects.requireNonNullElse(request.overwrite(), bucket.overwrite()));
+                        || Objects.requireNonNullElse(
+                                request.options().overwrite(), bucket.overwrite()));
     }
 
     private static boolean isLastWriteWins(BucketProperties bucket) {
@@ -70,8 +71,8 @@ final class ReadBeforeWrite {
     }
 
     void start() {
-        QuorumSpec readQuorum = quorum.forPrecedingRead(request.r(), bucket);
-        if (request.n() == null) {
+        QuorumSpec readQuorum = quorum.forPrecedingRead(request.options().r(), bucket);
+        if (request.options().n() == null) {
             readQuorum =
                     readQuorum.coveringEarlierWrites(
                             bucket, shard.placement().listSize(quorum.kind()));
@@ -123,7 +124,9 @@ final class ReadBeforeWrite {
     private void supersede(Siblings siblings, Consumer<WriteOutcome> onOutcome) {
         Sibling latest = siblings.lastWritten();
         if (latest == null
-                || !(request.overwrites() || isLastWriteWins(bucket) || siblings.isAbsent())) {
+                || !(request.options().overwrites()
+                        || isLastWriteWins(bucket)
+                        || siblings.isAbsent())) {
             write(request, onOutcome);
         } else if (!request.action().isDelete()
                 && siblings.withoutExpiredEntries(shard.expiryCutoffMillis()).hasMapEntries()) {

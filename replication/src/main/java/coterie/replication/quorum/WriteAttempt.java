@@ -135,7 +135,7 @@ final class WriteAttempt {
                 isLastWriteWins(),
                 coordinator.prunedEntries().forKey(request.key()),
                 shard.clusterClock().millis(),
-                request.overwrites());
+                request.options().overwrites());
     }
 
     /**

@@ -237,7 +237,7 @@ final class WriteDispatch extends Operation<WriteOutcome>
                 quorum,
                 remainingMillis(),
                 request.trace() != null,
-                request.overwrites(),
+                request.options(),
                 (int) (nextPatienceNanos() / 1_000_000));
     }
 

@@ -295,7 +295,7 @@ final class FaultInjector {
                     write.quorum(),
                     write.timeoutMillis(),
                     write.isTraced(),
-                    write.overwrites(),
+                    write.options(),
                     0);
         }
         return message;

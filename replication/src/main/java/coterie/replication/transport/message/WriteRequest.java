@@ -5,6 +5,7 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.ReplicationFactors;
+import coterie.replication.api.WriteOptions;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -245,7 +246,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             QuorumSpec quorum,
             int timeoutMillis,
             boolean isTraced,
-            boolean overwrites,
+            WriteOptions options,
             int refuseAfterMillis)
             implements WriteRequest<PeerReply.ForwardReply> {
 
@@ -258,6 +259,10 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         private static final int LOCAL = 32;
         private static final int OVERWRITES = 64;
         private static final int MAY_REFUSE = 128;
+
+        public ForwardWrite {
+            options = options.resolvedAs(quorum);
+        }
 
         /** Creates an untraced write of a value, without a timestamp from the client. */
         public ForwardWrite(
@@ -278,7 +283,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                     quorum,
                     timeoutMillis,
                     false,
-                    false,
+                    WriteOptions.DEFAULT,
                     0);
         }
 
@@ -302,7 +307,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                             | (quorum.kind() == Quorum.Kind.SESSION ? SESSION : 0)
                             | (quorum.kind() == Quorum.Kind.LOCAL ? LOCAL : 0)
                             | (isTraced ? TRACED : 0)
-                            | (overwrites ? OVERWRITES : 0)
+                            | (options.overwrites() ? OVERWRITES : 0)
                             | (refuseAfterMillis > 0 ? MAY_REFUSE : 0));
             out.u8(quorum.n());
             MessageFields.putQuorumSize(out, quorum.count());
@@ -353,7 +358,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                     quorum,
                     timeoutMillis,
                     (flags & TRACED) != 0,
-                    (flags & OVERWRITES) != 0,
+                    WriteOptions.DEFAULT.withOverwrite((flags & OVERWRITES) != 0),
                     (flags & MAY_REFUSE) != 0 ? in.u16() : 0);
         }
     }

@@ -11,6 +11,7 @@ import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.WriteOptions;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.paxos.PaxosExamples;
 import coterie.replication.strong.register.Version;
@@ -200,7 +201,7 @@ final class MessageExamples {
                             quorumSpec(replicaCount, random),
                             timeoutMillis,
                             random.nextBoolean(),
-                            random.nextBoolean(),
+                            WriteOptions.DEFAULT.withOverwrite(random.nextBoolean()),
                             0);
             default ->
                     new PeerRequest.ListKeys(

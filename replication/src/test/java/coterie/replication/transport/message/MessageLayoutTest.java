@@ -14,6 +14,7 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.WriteOptions;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.transport.message.NodeMessage.ClockMessage;
 import coterie.replication.transport.message.NodeMessage.HealthMessage;
@@ -187,7 +188,7 @@ class MessageLayoutTest {
                         new QuorumSpec(3, new ReplicaCount.Exactly(2), Quorum.Kind.STRICT),
                         2_000,
                         false,
-                        false,
+                        WriteOptions.DEFAULT,
                         0),
                 "03"
                         + HEADER
@@ -569,7 +570,7 @@ class MessageLayoutTest {
                         quorum,
                         2_000,
                         false,
-                        false,
+                        WriteOptions.DEFAULT,
                         0),
                 "03" + HEADER + KEY_BYTES + "000302" + "000007d0" + "01" + contentType + content);
     }

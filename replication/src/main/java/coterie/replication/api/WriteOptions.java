@@ -1,0 +1,35 @@
+package coterie.replication.api;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a client has chosen for a write. Null leaves a choice to the bucket.
+ *
+ * @param r the R of the read that decides what the write replaces
+ * @param overwrite whether a put without a context replaces the key's values
+ */
+public record WriteOptions(
+        @Nullable Integer n,
+        @Nullable ReplicaCount w,
+        Quorum.@Nullable Kind kind,
+        @Nullable ReplicaCount r,
+        @Nullable Boolean overwrite) {
+
+    public static final WriteOptions DEFAULT = new WriteOptions(null, null, null, null, null);
+
+    public WriteOptions withOverwrite(boolean replaces) {
+        return new WriteOptions(n, w, kind, r, replaces);
+    }
+
+    /**
+     * The options of a forwarded write, whose coordinator must not apply the bucket's defaults
+     * again.
+     */
+    public WriteOptions resolvedAs(QuorumSpec quorum) {
+        return new WriteOptions(quorum.n(), quorum.count(), quorum.kind(), r, overwrites());
+    }
+
+    public boolean overwrites() {
+        return overwrite != null && overwrite;
+    }
+}
