@@ -120,8 +120,8 @@ class TreeGrowthTest {
 
         assertThat(repairKey("n1", 1)).containsExactly(leafOf(1, 0));
         assertThat(cluster.sentBy("n1", RepairRequest.TreeNode.class))
-                .extracting(RepairRequest.TreeNode::kind)
-                .containsOnly(0x10);
+                .extracting(RepairRequest.TreeNode::isSplit)
+                .containsOnly(false);
         assertThat(repairKey("n2", 2)).containsExactly(leafOf(2, 0));
     }
 

@@ -13,13 +13,6 @@ import coterie.storage.binary.Output;
  */
 public record ConsensusMessage(Epoch epoch, LogMessage message) implements NodeMessage {
 
-    static final int KIND = 0xA0;
-
-    @Override
-    public int kind() {
-        return KIND;
-    }
-
     @Override
     public void encode(Output out) {
         PaxosCodec.encode(message, out);

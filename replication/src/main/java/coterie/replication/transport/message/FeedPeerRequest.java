@@ -30,12 +30,6 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
     /** Asks a shard for a page of its change index. */
     record Changes(long id, Epoch epoch, int shard, ChangeScan scan)
             implements FeedPeerRequest<PeerReply.ChangePage> {
-        static final int KIND = 0x30;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public Class<PeerReply.ChangePage> replyType() {
@@ -80,12 +74,6 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
      * gained some within {@code waitMillis}.
      */
     record AwaitChanges(Changes changes, int waitMillis) implements FeedPeerRequest<PeerReply.Ack> {
-        static final int KIND = 0x31;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public Class<PeerReply.Ack> replyType() {
@@ -112,6 +100,11 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
             changes.encode(out);
             out.u32(waitMillis);
         }
+
+        static AwaitChanges decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new AwaitChanges(
+                    Changes.decode(id, epoch, in), MessageFields.readNonNegativeInt(in));
+        }
     }
 
     /**
@@ -120,12 +113,6 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
      */
     record Stamps(long id, Epoch epoch, int shard, StampScan scan)
             implements FeedPeerRequest<PeerReply.StampsReply> {
-        static final int KIND = 0x32;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public Class<PeerReply.StampsReply> replyType() {
@@ -177,12 +164,6 @@ public sealed interface FeedPeerRequest<R extends PeerReply> extends PeerRequest
             @Nullable Stamp knownStamp,
             int waitMillis)
             implements FeedPeerRequest<PeerReply.StampsReply> {
-        static final int KIND = 0x33;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public Class<PeerReply.StampsReply> replyType() {

@@ -22,15 +22,8 @@ public sealed interface Gossip extends NodeMessage {
      */
     record Ping(long id, Epoch epoch, int load, List<Rumour> rumours) implements Gossip {
 
-        static final int KIND = 0x05;
-
         public Ping {
             rumours = List.copyOf(rumours);
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -56,8 +49,6 @@ public sealed interface Gossip extends NodeMessage {
     record Pong(long id, Epoch epoch, int load, long oldestHintMillis, List<Rumour> rumours)
             implements Gossip {
 
-        static final int KIND = 0x85;
-
         /** The value of {@code oldestHintMillis} if the sender holds no hints. */
         public static final long NO_HINT = -1;
 
@@ -70,11 +61,6 @@ public sealed interface Gossip extends NodeMessage {
                         "negative hint age: " + oldestHintMillis + " ms");
             }
             rumours = List.copyOf(rumours);
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -96,15 +82,8 @@ public sealed interface Gossip extends NodeMessage {
     record PingRequest(long id, Epoch epoch, NodeId target, List<Rumour> rumours)
             implements Gossip {
 
-        static final int KIND = 0x07;
-
         public PingRequest {
             rumours = List.copyOf(rumours);
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -125,16 +104,10 @@ public sealed interface Gossip extends NodeMessage {
     record PingResult(long id, Epoch epoch, boolean reached, List<Rumour> rumours)
             implements Gossip {
 
-        static final int KIND = 0x88;
         private static final int REACHED = 1;
 
         public PingResult {
             rumours = List.copyOf(rumours);
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -157,15 +130,8 @@ public sealed interface Gossip extends NodeMessage {
      */
     record PushPull(long id, Epoch epoch, long digest, List<Rumour> states) implements Gossip {
 
-        static final int KIND = 0x08;
-
         public PushPull {
             states = List.copyOf(states);
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -187,15 +153,8 @@ public sealed interface Gossip extends NodeMessage {
      */
     record PushPullReply(long id, Epoch epoch, long digest, List<Rumour> states) implements Gossip {
 
-        static final int KIND = 0x89;
-
         public PushPullReply {
             states = List.copyOf(states);
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override

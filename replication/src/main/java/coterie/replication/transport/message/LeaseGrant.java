@@ -30,7 +30,6 @@ public record LeaseGrant(
         long rawClusterMillis)
         implements NodeMessage {
 
-    static final int KIND = 0xA2;
     private static final int GRANTED = 1;
 
     /** The maximum number of running transfers that the message lists. */
@@ -57,11 +56,6 @@ public record LeaseGrant(
     @Override
     public Epoch epoch() {
         return transfers.epoch();
-    }
-
-    @Override
-    public int kind() {
-        return KIND;
     }
 
     @Override

@@ -3,7 +3,10 @@ package coterie.replication.transport.message;
 import coterie.ring.Epoch;
 import coterie.storage.binary.Output;
 
-/** A message between nodes. Every message carries its sender's ring epoch. */
+/**
+ * A message between nodes. Every message carries its sender's ring epoch, and has a row in {@link
+ * MessageTable}.
+ */
 public sealed interface Message permits PeerRequest, PeerReply, NodeMessage {
 
     /**
@@ -14,9 +17,6 @@ public sealed interface Message permits PeerRequest, PeerReply, NodeMessage {
 
     /** The sender's ring epoch. */
     Epoch epoch();
-
-    /** The message's type code on the wire. {@link MessageCodec} lists all codes. */
-    int kind();
 
     /** Appends the body, which follows the kind, the id and the epoch. */
     void encode(Output out);

@@ -36,13 +36,6 @@ public sealed interface NodeMessage extends Message
          */
         record ReadClock(Epoch epoch, long number) implements ClockMessage {
 
-            static final int KIND = 0xA6;
-
-            @Override
-            public int kind() {
-                return KIND;
-            }
-
             @Override
             public void encode(Output out) {
                 out.u64(number);
@@ -63,13 +56,6 @@ public sealed interface NodeMessage extends Message
         record ClockReading(
                 Epoch epoch, long number, long wallMillis, long steadyMillis, long majorityMillis)
                 implements ClockMessage {
-
-            static final int KIND = 0xA7;
-
-            @Override
-            public int kind() {
-                return KIND;
-            }
 
             @Override
             public void encode(Output out) {
@@ -99,8 +85,6 @@ public sealed interface NodeMessage extends Message
          */
         record HealthReport(Epoch epoch, Health health, int syncMillis) implements HealthMessage {
 
-            static final int KIND = 0xA8;
-
             /** The states by their number on the wire. */
             private static final List<Health> STATES =
                     List.of(
@@ -112,11 +96,6 @@ public sealed interface NodeMessage extends Message
                             Health.DISK_FAILED,
                             Health.DISK_FULL,
                             Health.CUT_OFF);
-
-            @Override
-            public int kind() {
-                return KIND;
-            }
 
             @Override
             public void encode(Output out) {
@@ -135,13 +114,6 @@ public sealed interface NodeMessage extends Message
 
         /** Tells a stopping node that the sender has finished the requests that may rely on it. */
         record StopAcknowledged(Epoch epoch) implements HealthMessage {
-
-            static final int KIND = 0xA9;
-
-            @Override
-            public int kind() {
-                return KIND;
-            }
 
             @Override
             public void encode(Output out) {}

@@ -58,7 +58,6 @@ public sealed interface PeerReply extends Message
             boolean isLost)
             implements PeerReply {
 
-        static final int KIND = 0x81;
         private static final int VERIFIED = 1;
         private static final int MATCHES_DIGEST = 2;
         private static final int LOST = 4;
@@ -72,11 +71,6 @@ public sealed interface PeerReply extends Message
         public ReadReply asDigestMatch() {
             return new ReadReply(
                     id, epoch, new ReplicatedRecord(Siblings.NONE, 0), verified, true, isLost);
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -107,13 +101,6 @@ public sealed interface PeerReply extends Message
     /** The siblings are durable at the replica. */
     record Stored(long id, Epoch epoch) implements PeerReply {
 
-        static final int KIND = 0x82;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
-
         @Override
         public void encode(Output out) {}
     }
@@ -124,13 +111,6 @@ public sealed interface PeerReply extends Message
      * @param pauseMillis how long the sender must wait before it sends the next hint
      */
     record HintDelivered(long id, Epoch epoch, int pauseMillis) implements PeerReply {
-
-        static final int KIND = 0x87;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public void encode(Output out) {
@@ -144,13 +124,6 @@ public sealed interface PeerReply extends Message
 
     /** The result of a forwarded write. */
     record ForwardReply(long id, Epoch epoch, WriteOutcome outcome) implements PeerReply {
-
-        static final int KIND = 0x83;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public void encode(Output out) {
@@ -181,8 +154,6 @@ public sealed interface PeerReply extends Message
             boolean complete)
             implements PeerReply {
 
-        static final int KIND = 0x84;
-
         private static final int WITH_RESUME = 1;
 
         /** Keys may be missing. Older nodes neither set nor read this flag. */
@@ -193,11 +164,6 @@ public sealed interface PeerReply extends Message
         /** Creates the reply of a replica that has lost no data. */
         public Keys(long id, Epoch epoch, List<byte[]> keys, byte @Nullable [] resumeAfter) {
             this(id, epoch, keys, resumeAfter, true);
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -234,8 +200,6 @@ public sealed interface PeerReply extends Message
             long id, Epoch epoch, List<RangeRow> rows, boolean hasMore, boolean countsForQuorum)
             implements PeerReply {
 
-        static final int KIND = 0x8C;
-
         private static final int HAS_MORE = 1;
         private static final int COUNTS_FOR_QUORUM = 2;
 
@@ -243,11 +207,6 @@ public sealed interface PeerReply extends Message
             if (hasMore && rows.isEmpty()) {
                 throw new IllegalArgumentException("an empty page must be the last");
             }
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -277,13 +236,6 @@ public sealed interface PeerReply extends Message
      */
     record Ack(long id, Epoch epoch) implements PeerReply {
 
-        static final int KIND = 0x8A;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
-
         @Override
         public void encode(Output out) {}
     }
@@ -291,28 +243,18 @@ public sealed interface PeerReply extends Message
     /** A node's status report. */
     record ReportReply(long id, Epoch epoch, String text) implements PeerReply {
 
-        static final int KIND = 0x8B;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
-
         @Override
         public void encode(Output out) {
             out.text(text);
+        }
+
+        static ReportReply decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new ReportReply(id, epoch, in.text());
         }
     }
 
     /** The request was not served, and nothing was changed. */
     record Refused(long id, Epoch epoch, Reason reason) implements PeerReply {
-
-        static final int KIND = 0x86;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public void encode(Output out) {
@@ -393,12 +335,6 @@ public sealed interface PeerReply extends Message
 
     /** The trace steps of a forwarded request. Its reply follows with the same id. */
     record TraceSteps(long id, Epoch epoch, List<RequestTrace.Step> steps) implements PeerReply {
-        static final int KIND = 0xC0;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public void encode(Output out) {
@@ -442,12 +378,6 @@ public sealed interface PeerReply extends Message
         private static final int COMPLETE = 1;
         private static final int AT_END = 2;
         private static final int INDEXED = 4;
-        static final int KIND = 0xD0;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public void encode(Output out) {
@@ -496,12 +426,6 @@ public sealed interface PeerReply extends Message
 
     /** The version stamp of each key in the request. */
     record StampsReply(long id, Epoch epoch, List<Stamp> stamps) implements PeerReply {
-        static final int KIND = 0xD1;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public void encode(Output out) {
@@ -525,17 +449,15 @@ public sealed interface PeerReply extends Message
      */
     record LossAccepted(long id, Epoch epoch, int shardCount, boolean hadLoss)
             implements PeerReply {
-        static final int KIND = 0x9E;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public void encode(Output out) {
             out.u8(shardCount - 1);
             out.u8(hadLoss ? 1 : 0);
+        }
+
+        static LossAccepted decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new LossAccepted(id, epoch, in.u8() + 1, (in.u8() & 1) != 0);
         }
     }
 }

@@ -90,7 +90,6 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
             boolean onlyMarkers)
             implements PeerRequest<PeerReply.ReadReply> {
 
-        static final int KIND = 0x01;
         private static final int WITH_HINTS = 1;
         private static final int WITH_KNOWN_DIGEST = 2;
 
@@ -129,11 +128,6 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         @Override
         public Class<PeerReply.ReadReply> replyType() {
             return PeerReply.ReadReply.class;
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -182,7 +176,6 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
             int limit)
             implements PeerRequest<PeerReply.Keys> {
 
-        static final int KIND = 0x04;
         private static final int WITH_AFTER = 1;
 
         /** Only for {@link RegisterRequest.ListRegisters}. Older nodes ignore it. */
@@ -201,11 +194,6 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         @Override
         public Class<PeerReply.Keys> replyType() {
             return PeerReply.Keys.class;
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -251,8 +239,6 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
     record ReadRange(long id, Epoch epoch, RangeFetch fetch)
             implements PeerRequest<PeerReply.RangePage> {
 
-        static final int KIND = 0x0C;
-
         @Override
         public PartitionId partition(Partitioner partitioner) {
             return fetch.keys().partition();
@@ -269,13 +255,12 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         }
 
         @Override
-        public int kind() {
-            return KIND;
-        }
-
-        @Override
         public void encode(Output out) {
             fetch.encode(out);
+        }
+
+        static ReadRange decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new ReadRange(id, epoch, RangeFetch.decode(in));
         }
     }
 
@@ -285,8 +270,6 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
      */
     record Probe(long id, Epoch epoch, PartitionId partition)
             implements PeerRequest<PeerReply.Ack> {
-
-        static final int KIND = 0x09;
 
         @Override
         public PartitionId partition(Partitioner partitioner) {
@@ -309,11 +292,6 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         }
 
         @Override
-        public int kind() {
-            return KIND;
-        }
-
-        @Override
         public void encode(Output out) {
             out.u16(partition.value());
         }
@@ -326,8 +304,6 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
     /** A request for a node's status report. It goes to the node's first shard. */
     record ReportRequest(long id, Epoch epoch, String topic)
             implements PeerRequest<PeerReply.ReportReply> {
-
-        static final int KIND = 0x0A;
 
         @Override
         public PartitionId partition(Partitioner partitioner) {
@@ -345,11 +321,6 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         }
 
         @Override
-        public int kind() {
-            return KIND;
-        }
-
-        @Override
         public void encode(Output out) {
             out.text(topic);
         }
@@ -362,7 +333,6 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
     /** An operator gives up all lost keys and ranges of the partition's shard. */
     record AcceptLoss(long id, Epoch epoch, PartitionId partition)
             implements PeerRequest<PeerReply.LossAccepted> {
-        static final int KIND = 0x1E;
 
         @Override
         public PartitionId partition(Partitioner partitioner) {
@@ -375,13 +345,12 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         }
 
         @Override
-        public int kind() {
-            return KIND;
-        }
-
-        @Override
         public void encode(Output out) {
             out.u16(partition.value());
+        }
+
+        static AcceptLoss decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new AcceptLoss(id, epoch, MessageFields.readPartition(in));
         }
     }
 }

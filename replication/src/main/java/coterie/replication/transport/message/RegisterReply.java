@@ -30,13 +30,6 @@ public sealed interface RegisterReply extends PeerReply {
             this(id, epoch, reply, 0);
         }
 
-        static final int KIND = 0xB0;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
-
         @Override
         public void encode(Output out) {
             AcceptorMessageCodec.encode(out, result);
@@ -62,13 +55,6 @@ public sealed interface RegisterReply extends PeerReply {
     /** The result of a forwarded client request. */
     record ProposeReply(long id, Epoch epoch, StrongOutcome outcome) implements RegisterReply {
 
-        static final int KIND = 0xB1;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
-
         @Override
         public void encode(Output out) {
             StrongCodec.encode(out, outcome);
@@ -90,8 +76,6 @@ public sealed interface RegisterReply extends PeerReply {
     record Registers(long id, Epoch epoch, List<RegisterCopy> registers, @Nullable Key resumeAfter)
             implements RegisterReply {
 
-        static final int KIND = 0xB2;
-
         /** The minimum encoded size of a bucket, a key, a ballot and a state. */
         private static final int MIN_ENTRY_BYTES = 4 + 2 * (2 + Long.BYTES) + 4;
 
@@ -101,11 +85,6 @@ public sealed interface RegisterReply extends PeerReply {
 
         /** One register of a page. */
         public record RegisterCopy(Key key, AcceptorRequest.Copy copy) {}
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public void encode(Output out) {
@@ -143,8 +122,6 @@ public sealed interface RegisterReply extends PeerReply {
      */
     record Listed(long id, Epoch epoch, List<Entry> entries, boolean hasMore)
             implements RegisterReply {
-
-        static final int KIND = 0xB3;
 
         private static final int HAS_MORE = 1;
         private static final int PRESENT = 1;
@@ -185,11 +162,6 @@ public sealed interface RegisterReply extends PeerReply {
         }
 
         @Override
-        public int kind() {
-            return KIND;
-        }
-
-        @Override
         public void encode(Output out) {
             out.u8(hasMore ? HAS_MORE : 0);
             out.varint(entries.size());
@@ -218,14 +190,7 @@ public sealed interface RegisterReply extends PeerReply {
     /** The keys for which the replica has a lower ballot than the requester. */
     record StaleKeys(long id, Epoch epoch, List<Key> keys) implements RegisterReply {
 
-        static final int KIND = 0xB4;
-
         private static final int MIN_KEY_BYTES = 4;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public void encode(Output out) {

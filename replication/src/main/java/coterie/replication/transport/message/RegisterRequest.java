@@ -42,8 +42,6 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
     record AcceptorCall(long id, Epoch epoch, Key key, AcceptorRequest request, int timeoutMillis)
             implements RegisterRequest<RegisterReply.AcceptorResponse> {
 
-        static final int KIND = 0x20;
-
         @Override
         public PartitionId partition(Partitioner partitioner) {
             return partitioner.of(key);
@@ -59,11 +57,6 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
         @Override
         public Class<RegisterReply.AcceptorResponse> replyType() {
             return RegisterReply.AcceptorResponse.class;
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -99,8 +92,6 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
             boolean isTraced)
             implements RegisterRequest<RegisterReply.ProposeReply> {
 
-        static final int KIND = 0x21;
-
         @Override
         public PartitionId partition(Partitioner partitioner) {
             return partitioner.of(key);
@@ -109,11 +100,6 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
         @Override
         public Class<RegisterReply.ProposeReply> replyType() {
             return RegisterReply.ProposeReply.class;
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -156,8 +142,6 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
             long id, Epoch epoch, PartitionId partition, @Nullable Key after, boolean isSalvaging)
             implements RegisterRequest<RegisterReply.Registers> {
 
-        static final int KIND = 0x22;
-
         @Override
         public PartitionId partition(Partitioner partitioner) {
             return partition;
@@ -166,11 +150,6 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
         @Override
         public Class<RegisterReply.Registers> replyType() {
             return RegisterReply.Registers.class;
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -199,8 +178,6 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
     record ListRegisters(PeerRequest.ListKeys keys, boolean withRuns)
             implements RegisterRequest<RegisterReply.Listed> {
 
-        static final int KIND = 0x23;
-
         @Override
         public long id() {
             return keys.id();
@@ -227,13 +204,12 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
         }
 
         @Override
-        public int kind() {
-            return KIND;
-        }
-
-        @Override
         public void encode(Output out) {
             keys.encode(out, withRuns);
+        }
+
+        static ListRegisters decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return ListKeys.decode(id, epoch, in, ListRegisters::new);
         }
     }
 
@@ -246,8 +222,6 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
     record Compare(long id, Epoch epoch, PartitionId partition, SortedMap<Key, Ballot> ballots)
             implements RegisterRequest<RegisterReply.StaleKeys> {
 
-        static final int KIND = 0x24;
-
         @Override
         public PartitionId partition(Partitioner partitioner) {
             return partition;
@@ -256,11 +230,6 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
         @Override
         public Class<RegisterReply.StaleKeys> replyType() {
             return RegisterReply.StaleKeys.class;
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override

@@ -37,13 +37,7 @@ public sealed interface RepairReply extends PeerReply {
             List<VersionDigest> children)
             implements RepairReply {
 
-        static final int KIND = 0x90;
         private static final int TRUSTED = 1;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public void encode(Output out) {
@@ -78,13 +72,6 @@ public sealed interface RepairReply extends PeerReply {
     record Versions(long id, Epoch epoch, List<ExpectedVersion> versions, @Nullable Key resumeAfter)
             implements RepairReply {
 
-        static final int KIND = 0x91;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
-
         @Override
         public void encode(Output out) {
             MessageFields.putOptionalKey(out, resumeAfter);
@@ -102,13 +89,6 @@ public sealed interface RepairReply extends PeerReply {
     /** The leaves now match the records. */
     record Rehashed(long id, Epoch epoch) implements RepairReply {
 
-        static final int KIND = 0x92;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
-
         @Override
         public void encode(Output out) {}
     }
@@ -124,9 +104,6 @@ public sealed interface RepairReply extends PeerReply {
     record Collected(long id, Epoch epoch, BitSet indexes, List<CausalContext> prunableContexts)
             implements RepairReply {
 
-        static final int KIND = 0x93;
-        static final int KIND_WITH_CONTEXTS = 0x97;
-
         public Collected {
             prunableContexts =
                     prunableContexts.stream().allMatch(CausalContext::isEmpty)
@@ -134,15 +111,14 @@ public sealed interface RepairReply extends PeerReply {
                             : prunableContexts;
         }
 
-        @Override
-        public int kind() {
-            return prunableContexts.isEmpty() ? KIND : KIND_WITH_CONTEXTS;
+        boolean hasContexts() {
+            return !prunableContexts.isEmpty();
         }
 
         @Override
         public void encode(Output out) {
             MessageFields.putIndexes(out, indexes);
-            if (!prunableContexts.isEmpty()) {
+            if (hasContexts()) {
                 MessageFields.putContexts(out, prunableContexts);
             }
         }
@@ -166,13 +142,7 @@ public sealed interface RepairReply extends PeerReply {
      */
     record Verified(long id, Epoch epoch, boolean isVerified) implements RepairReply {
 
-        static final int KIND = 0x94;
         private static final int VERIFIED = 1;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public void encode(Output out) {
@@ -194,18 +164,11 @@ public sealed interface RepairReply extends PeerReply {
     record Records(long id, Epoch epoch, List<RecordCopy> records, @Nullable Key resumeAfter)
             implements RepairReply {
 
-        static final int KIND = 0x95;
-
         /**
          * The minimum encoded size of a bucket, a key, a replica count and an empty set of
          * siblings.
          */
         private static final int MIN_RECORD_BYTES = 4 + 1 + 4;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public void encode(Output out) {
@@ -245,13 +208,6 @@ public sealed interface RepairReply extends PeerReply {
      */
     record Missing(long id, Epoch epoch, BitSet indexes) implements RepairReply {
 
-        static final int KIND = 0x96;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
-
         @Override
         public void encode(Output out) {
             MessageFields.putIndexes(out, indexes);
@@ -270,29 +226,20 @@ public sealed interface RepairReply extends PeerReply {
     record Totals(long id, Epoch epoch, List<CounterSubtotalVersion> totals)
             implements RepairReply {
 
-        static final int KIND = 0x98;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
-
         @Override
         public void encode(Output out) {
             CounterSubtotalVersion.encode(out, totals);
+        }
+
+        static Totals decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new Totals(id, epoch, CounterSubtotalVersion.decode(in));
         }
     }
 
     /** A digest for each requested range, or null where the replica does not know it. */
     record SegmentDigests(long id, Epoch epoch, List<@Nullable VersionDigest> digests)
             implements RepairReply {
-        static final int KIND = 0x99;
         private static final int KNOWN = 1;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public void encode(Output out) {

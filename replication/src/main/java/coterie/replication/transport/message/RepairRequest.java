@@ -67,9 +67,6 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
             long id, Epoch epoch, PartitionId partition, int minReplicaCount, int level, int index)
             implements RepairRequest<RepairReply.TreeDigests> {
 
-        static final int KIND = 0x10;
-        static final int KIND_WITH_SPLITS = 0x19;
-
         /** The last level of a tree without splits. */
         private static final int MAX_BASE_LEVEL = 3;
 
@@ -78,9 +75,8 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
             return RepairReply.TreeDigests.class;
         }
 
-        @Override
-        public int kind() {
-            return level > MAX_BASE_LEVEL ? KIND_WITH_SPLITS : KIND;
+        public boolean isSplit() {
+            return level > MAX_BASE_LEVEL;
         }
 
         @Override
@@ -88,10 +84,10 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
             out.u16(partition.value());
             out.u8(minReplicaCount);
             out.u8(level);
-            if (kind() == KIND) {
-                out.u16(index);
-            } else {
+            if (isSplit()) {
                 out.u32(index);
+            } else {
+                out.u16(index);
             }
         }
 
@@ -132,17 +128,13 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
             int pageSize)
             implements RepairRequest<RepairReply.Versions> {
 
-        static final int KIND = 0x11;
-        static final int KIND_WITH_SPLITS = 0x1A;
-
         @Override
         public Class<RepairReply.Versions> replyType() {
             return RepairReply.Versions.class;
         }
 
-        @Override
-        public int kind() {
-            return leaves.splits() > 0 ? KIND_WITH_SPLITS : KIND;
+        boolean isSplit() {
+            return leaves.splits() > 0;
         }
 
         @Override
@@ -175,17 +167,13 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
     record RehashLeaves(long id, Epoch epoch, PartitionId partition, LeafSpan leaves)
             implements RepairRequest<RepairReply.Rehashed> {
 
-        static final int KIND = 0x12;
-        static final int KIND_WITH_SPLITS = 0x1B;
-
         @Override
         public Class<RepairReply.Rehashed> replyType() {
             return RepairReply.Rehashed.class;
         }
 
-        @Override
-        public int kind() {
-            return leaves.splits() > 0 ? KIND_WITH_SPLITS : KIND;
+        boolean isSplit() {
+            return leaves.splits() > 0;
         }
 
         @Override
@@ -218,24 +206,11 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
             List<Purge> tombstones)
             implements RepairRequest<RepairReply.Collected> {
 
-        static final int KIND = 0x13;
-
-        /**
-         * A separate kind, so that a node that cannot prune contexts rejects the request as
-         * unsupported.
-         */
-        static final int KIND_WITH_CONTEXTS = 0x17;
-
         private static final List<Phase> PHASES = List.of(Phase.values());
 
         @Override
         public Class<RepairReply.Collected> replyType() {
             return RepairReply.Collected.class;
-        }
-
-        @Override
-        public int kind() {
-            return hasContexts() ? KIND_WITH_CONTEXTS : KIND;
         }
 
         @Override
@@ -250,7 +225,8 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
             }
         }
 
-        private boolean hasContexts() {
+        /** Selects a kind that a node that cannot prune contexts rejects as unsupported. */
+        boolean hasContexts() {
             return tombstones.stream().anyMatch(Purge::isContextPruning);
         }
 
@@ -284,16 +260,9 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
     record VerifiedWithAll(long id, Epoch epoch, PartitionId partition, int withinMillis)
             implements RepairRequest<RepairReply.Verified> {
 
-        static final int KIND = 0x14;
-
         @Override
         public Class<RepairReply.Verified> replyType() {
             return RepairReply.Verified.class;
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -325,16 +294,9 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
             @Nullable Key after)
             implements RepairRequest<RepairReply.Records> {
 
-        static final int KIND = 0x15;
-
         @Override
         public Class<RepairReply.Records> replyType() {
             return RepairReply.Records.class;
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -370,16 +332,9 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
     record FindMissing(long id, Epoch epoch, PartitionId partition, List<ExpectedVersion> versions)
             implements RepairRequest<RepairReply.Missing> {
 
-        static final int KIND = 0x16;
-
         @Override
         public Class<RepairReply.Missing> replyType() {
             return RepairReply.Missing.class;
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -412,16 +367,9 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
     record FoldTotals(long id, Epoch epoch, PartitionId partition, Phase phase, Key key)
             implements RepairRequest<RepairReply.Totals> {
 
-        static final int KIND = 0x18;
-
         @Override
         public Class<RepairReply.Totals> replyType() {
             return RepairReply.Totals.class;
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -445,16 +393,10 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
      */
     record Segments(long id, Epoch epoch, PartitionId partition, SegmentQuery.Between query)
             implements RepairRequest<RepairReply.SegmentDigests> {
-        static final int KIND = 0x1C;
 
         @Override
         public Class<RepairReply.SegmentDigests> replyType() {
             return RepairReply.SegmentDigests.class;
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -482,7 +424,6 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
     /** Asks whether the replica has, or has restored, all records that it ever stored. */
     record IsWhole(long id, Epoch epoch, PartitionId partition)
             implements RepairRequest<RepairReply.Verified> {
-        static final int KIND = 0x1F;
 
         @Override
         public Class<RepairReply.Verified> replyType() {
@@ -490,13 +431,12 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
         }
 
         @Override
-        public int kind() {
-            return KIND;
-        }
-
-        @Override
         public void encode(Output out) {
             out.u16(partition.value());
+        }
+
+        static IsWhole decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new IsWhole(id, epoch, MessageFields.readPartition(in));
         }
     }
 }

@@ -21,8 +21,6 @@ public record RingReport(
         long reportNumber, TransferStatus transfers, long steadyMillis, long wallMillis)
         implements NodeMessage {
 
-    static final int KIND = 0xA1;
-
     /** Creates a report without clock readings. */
     public RingReport(long reportNumber, TransferStatus transfers) {
         this(reportNumber, transfers, Value.NO_TIME, Value.NO_TIME);
@@ -32,11 +30,6 @@ public record RingReport(
     @Override
     public Epoch epoch() {
         return transfers.epoch();
-    }
-
-    @Override
-    public int kind() {
-        return KIND;
     }
 
     @Override

@@ -20,13 +20,6 @@ public sealed interface RollbackMessage extends NodeMessage {
     record WitnessRequest(Epoch epoch, long runId, long checkpoint, long position, long runOrder)
             implements RollbackMessage {
 
-        static final int KIND = 0xA3;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
-
         @Override
         public void encode(Output out) {
             out.u64(runId);
@@ -61,13 +54,6 @@ public sealed interface RollbackMessage extends NodeMessage {
          */
         public static final long POSITION_NOT_SUPPORTED = -1;
 
-        static final int KIND = 0xA4;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
-
         @Override
         public void encode(Output out) {
             out.u64(runId);
@@ -95,13 +81,6 @@ public sealed interface RollbackMessage extends NodeMessage {
      */
     record PositionReport(Epoch epoch, long runId, long position, long runOrder)
             implements RollbackMessage {
-
-        static final int KIND = 0xA5;
-
-        @Override
-        public int kind() {
-            return KIND;
-        }
 
         @Override
         public void encode(Output out) {

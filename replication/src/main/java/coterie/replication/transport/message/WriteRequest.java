@@ -55,7 +55,6 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             int timeoutMillis)
             implements WriteRequest<PeerReply.Stored> {
 
-        static final int KIND = 0x02;
         private static final int AS_HINT = 1;
 
         @Override
@@ -71,11 +70,6 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         @Override
         public Class<PeerReply.Stored> replyType() {
             return PeerReply.Stored.class;
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -109,8 +103,6 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             long id, Epoch epoch, Key key, SiblingsDelta delta, int replicaCount, int timeoutMillis)
             implements WriteRequest<PeerReply.Stored> {
 
-        static final int KIND = 0x0B;
-
         @Override
         public ResponseTiming responseTiming() {
             return ResponseTiming.PROMPT;
@@ -119,11 +111,6 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         @Override
         public Class<PeerReply.Stored> replyType() {
             return PeerReply.Stored.class;
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -152,7 +139,6 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
     record ReplicatePatch(
             long id, Epoch epoch, Key key, MapPatch patch, int replicaCount, int timeoutMillis)
             implements WriteRequest<PeerReply.Stored> {
-        static final int KIND = 0x0F;
 
         @Override
         public ResponseTiming responseTiming() {
@@ -162,11 +148,6 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         @Override
         public Class<PeerReply.Stored> replyType() {
             return PeerReply.Stored.class;
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -195,16 +176,9 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
     record DeliverHint(long id, Epoch epoch, Key key, ReplicatedRecord record, int timeoutMillis)
             implements WriteRequest<PeerReply.HintDelivered> {
 
-        static final int KIND = 0x06;
-
         @Override
         public Class<PeerReply.HintDelivered> replyType() {
             return PeerReply.HintDelivered.class;
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override
@@ -250,7 +224,6 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             int refuseAfterMillis)
             implements WriteRequest<PeerReply.ForwardReply> {
 
-        static final int KIND = 0x03;
         private static final int WITH_CONTEXT = 1;
         private static final int SLOPPY = 2;
         private static final int WITH_TIMESTAMP = 4;
@@ -290,11 +263,6 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         @Override
         public Class<PeerReply.ForwardReply> replyType() {
             return PeerReply.ForwardReply.class;
-        }
-
-        @Override
-        public int kind() {
-            return KIND;
         }
 
         @Override

@@ -1,0 +1,52 @@
+package coterie.replication.transport.message;
+
+import static coterie.replication.transport.message.MessageTable.row;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import coterie.replication.transport.message.MessageTable.Row;
+import coterie.replication.transport.message.PeerRequest.Probe;
+import coterie.replication.transport.message.PeerRequest.Read;
+import coterie.replication.transport.message.RepairRequest.TreeNode;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class MessageTableTest {
+
+    private static final Row<Read> READ = row(1, Read.class, Read::decode);
+
+    private static Stream<Integer> kindsOf(Class<?> type) {
+        return type.isSealed()
+                ? Stream.of(type.getPermittedSubclasses()).flatMap(MessageTableTest::kindsOf)
+                : Stream.of(MessageTable.ALL.rowOf(type).kind());
+    }
+
+    @Test
+    void everyMessageHasAKindOtherThanTheHeartbeats() {
+        assertThat(kindsOf(Message.class)).isNotEmpty().doesNotContain(0);
+    }
+
+    @Test
+    void kindTellsARequestFromAReply() {
+        assertThat(kindsOf(PeerRequest.class))
+                .allMatch(kind -> kind < MessageCodec.FIRST_REPLY_KIND);
+        assertThat(kindsOf(PeerReply.class))
+                .allMatch(kind -> kind >= MessageCodec.FIRST_REPLY_KIND);
+    }
+
+    @Test
+    void rejectsDuplicateKind() {
+        Row<?> probe = row(1, Probe.class, Probe::decode);
+        Row<?> extended = row(2, TreeNode.class, TreeNode::decode, 1, TreeNode::isSplit);
+
+        assertThatThrownBy(() -> new MessageTable(READ, probe)).hasMessageContaining("kind 0x01");
+        assertThatThrownBy(() -> new MessageTable(READ, extended))
+                .hasMessageContaining("kind 0x01");
+    }
+
+    @Test
+    void rejectsDuplicateClass() {
+        assertThatThrownBy(() -> new MessageTable(READ, row(2, Read.class, Read::decode)))
+                .hasMessageContaining(Read.class.getName());
+    }
+}
