@@ -126,7 +126,7 @@ public final class StorageKeys {
     /** Terminates the value so that the bytes after it cannot affect the order. */
     private static void escape(Output out, byte[] value) {
         for (byte next : value) {
-            out.u8(next);
+            out.u8(Byte.toUnsignedInt(next));
             if (next == 0) {
                 out.u8(0xFF);
             }

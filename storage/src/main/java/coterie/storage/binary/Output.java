@@ -45,17 +45,25 @@ public final class Output {
         }
     }
 
-    /** Writes the lowest 8 bits. */
+    /** Writes a number from 0 to 255, and rejects any other. */
     public void u8(int value) {
+        requireUnsigned(value, Byte.SIZE);
         ensureCapacity(1);
         array[size++] = (byte) value;
     }
 
-    /** Writes the lowest 16 bits. */
+    /** Writes a number from 0 to 65,535, and rejects any other. */
     public void u16(int value) {
+        requireUnsigned(value, Short.SIZE);
         ensureCapacity(2);
         array[size++] = (byte) (value >>> 8);
         array[size++] = (byte) value;
+    }
+
+    private static void requireUnsigned(int value, int bits) {
+        if (value >>> bits != 0) {
+            throw new IllegalArgumentException(value + " does not fit in a u" + bits);
+        }
     }
 
     /** Writes 32 bits. */
