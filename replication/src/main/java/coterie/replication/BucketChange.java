@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  * <p>Buckets are not created, so any bucket may have keys under the default n. Its earlier values
  * of n are therefore recorded first, and cleared only after this proof that no acknowledged write
  * used them: every member has completed the requests that began before the change, and after that
- * no member has a record of the bucket. If a step fails, the values stay, which is always safe.
+ * no member has a record of the bucket. Otherwise {@link QuorumChangeDriver} ends the change later.
  */
 final class BucketChange {
 
@@ -62,8 +62,8 @@ final class BucketChange {
 
     private void clearEarlierNIfEmpty(ClusterMetadata state, Runnable onDone) {
         String bucket = command.bucket();
-        if (command instanceof Command.RemoveBucket
-                || state.bucket(bucket).earlierN().isEmpty()
+        if ((command instanceof Command.RemoveBucket && !state.supports(ClusterVersion.V0_7))
+                || !state.bucket(bucket).quorumChange().isInProgress()
                 || !state.supports(ClusterVersion.V0_5)) {
             onDone.run();
             return;
@@ -74,17 +74,24 @@ final class BucketChange {
         checkAll(
                 state,
                 BucketChecks.EMPTY + bucket,
-                () -> commit(begin, begun -> proveEmpty(begun, id, onDone), onDone),
+                () -> commit(begin, begun -> proveEmpty(begun, onDone), onDone),
                 onDone);
     }
 
-    private void proveEmpty(ClusterMetadata state, long id, Runnable onDone) {
+    private void proveEmpty(ClusterMetadata state, Runnable onDone) {
+        long id = state.bucket(command.bucket()).quorumChange().checkId();
+        if (id == 0) {
+            onDone.run();
+            return;
+        }
         Command clear = new Command.ClearEarlierN(command.bucket(), id, state.membership().epoch());
         Consumer<ClusterMetadata> onCleared =
                 cleared -> checkAll(cleared, BucketChecks.APPLIED + log.nextSlot(), onDone, onDone);
         Runnable onEmpty = () -> commit(clear, onCleared, onDone);
+        String empty = BucketChecks.EMPTY + command.bucket();
+        // The second round finds a hint that was delivered during the first.
         Runnable onDrained =
-                () -> checkAll(state, BucketChecks.EMPTY + command.bucket(), onEmpty, onDone);
+                () -> checkAll(state, empty, () -> checkAll(state, empty, onEmpty, onDone), onDone);
         checkAll(state, BucketChecks.DRAINED + log.nextSlot(), onDrained, onDone);
     }
 

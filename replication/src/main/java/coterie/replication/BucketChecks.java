@@ -2,7 +2,9 @@ package coterie.replication;
 
 import coterie.replication.api.ReportService.Report;
 import coterie.replication.membership.MetadataLog;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.report.MemberReportService;
+import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -26,7 +28,10 @@ record BucketChecks(Shards shards, MetadataLog log) implements MemberReportServi
     /** Like {@link #APPLIED}, and all requests that used older metadata have completed. */
     static final String DRAINED = "drained:";
 
-    /** With a bucket: the node has no record of its ordinary keys, not even a tombstone. */
+    /**
+     * With a bucket: the node has no record of its ordinary keys, not even a tombstone. From
+     * cluster version 0.7, where another proof can follow, it has no hints either.
+     */
     static final String EMPTY = "empty:";
 
     static final String YES = "yes";
@@ -86,11 +91,18 @@ record BucketChecks(Shards shards, MetadataLog log) implements MemberReportServi
                         page -> {
                             if (page == null) {
                                 reply.accept(engine.isStopped() ? NO : RETRY);
-                            } else if (page.entries().isEmpty() && page.resumeAfter() == null) {
+                            } else if (page.entries().isEmpty()
+                                    && page.resumeAfter() == null
+                                    && !mayHaveHints(shard.context())) {
                                 checkEmpty(bucket, partition + 1, reply);
                             } else {
                                 reply.accept(NO);
                             }
                         }));
+    }
+
+    private static boolean mayHaveHints(ShardContext shard) {
+        return shard.rings().metadata().supports(ClusterVersion.V0_7)
+                && !shard.engine().hintBacklogs().isEmpty();
     }
 }

@@ -27,13 +27,18 @@ public final class NodeRepair {
     private final Shards shards;
     private final AntiEntropyTimer timer;
     private final LagReporter lagReporter;
-    private final RaisedBuckets raisedBuckets;
+    private final QuorumChangeDrain changeDrain;
+    private final @Nullable QuorumChangeDriver changeDriver;
     private final HintAges hintAges = new HintAges();
 
     NodeRepair(Shards shards, @Nullable MetadataLog metadataLog) {
         this.shards = shards;
         this.lagReporter = new LagReporter(shards, metadataLog);
-        this.raisedBuckets = new RaisedBuckets(shards, metadataLog);
+        this.changeDrain = new QuorumChangeDrain(shards, metadataLog);
+        this.changeDriver =
+                metadataLog == null
+                        ? null
+                        : new QuorumChangeDriver(shards.first().context(), metadataLog);
         this.timer =
                 new AntiEntropyTimer(
                         shards.first().context(),
@@ -50,12 +55,15 @@ public final class NodeRepair {
 
     /** Runs on the first shard's mailbox. */
     void onMetadataChanged() {
-        raisedBuckets.onMetadataChanged();
+        changeDrain.onMetadataChanged();
+        if (changeDriver != null) {
+            changeDriver.onMetadataChanged();
+        }
     }
 
     /** Reports {@link MemberSafety#uncopied}. The listener is called on a shard's mailbox. */
     public void reportUncopied(Consumer<Map<String, Set<Integer>>> listener) {
-        shards.first().post(() -> raisedBuckets.report(listener));
+        shards.first().post(() -> changeDrain.report(listener));
     }
 
     /**

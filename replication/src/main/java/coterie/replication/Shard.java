@@ -96,7 +96,7 @@ public final class Shard {
                 new RepairContext(context, lostWritesTracker, new TreeRebuilder(context));
         this.antiEntropy = new AntiEntropy(repair, droppedHintRepair, partitions);
         this.ordinaryLag = new OrdinaryLag(context, antiEntropy);
-        this.replicaCountRaiser = new ReplicaCountRaiser(context, partitions);
+        this.replicaCountRaiser = new ReplicaCountRaiser(context, antiEntropy, partitions);
         this.tombstoneCollector =
                 new TombstoneCollector(context, antiEntropy, prunedEntries, partitions);
         this.repairResponder = new RepairResponder(repair, antiEntropy, tombstoneCollector);
@@ -121,7 +121,7 @@ public final class Shard {
         hintDelivery.start();
         antiEntropy.start();
         ordinaryLag.requireComparison();
-        replicaCountRaiser.checkAll();
+        replicaCountRaiser.reconcile();
         tombstoneCollector.start();
         scrub.start();
         transfers.start();
@@ -137,20 +137,19 @@ public final class Shard {
     public void adopt(ClusterMetadata metadata) {
         if (!context.rings().adopt(metadata)) {
             strongShard.onMetadataChanged();
-            replicaCountRaiser.onMetadataChanged();
         } else {
             // Must run before anything can report that fetching is complete.
             strongShard.onRingChanged();
             context.engine().setRegionCount(context.rings().readRing().regions().size());
             antiEntropy.onRingChanged();
             ordinaryLag.requireComparison();
-            replicaCountRaiser.checkAll();
             tombstoneCollector.onRingChanged();
             transfers.onRingChanged();
             context.activeOperations().onRingChanged();
             epochFilter.onRingChanged();
             hintDelivery.onRingChanged();
         }
+        replicaCountRaiser.reconcile();
         expiry.startIfSupported();
         indexer.reconcile();
     }
@@ -170,7 +169,6 @@ public final class Shard {
             case WriteRequest.DeliverHint hintRequest -> {
                 ordinaryLag.onHintReceived(from, hintRequest);
                 replica.storeHandedOffRecord(from, hintRequest);
-                replicaCountRaiser.onHintReceived(hintRequest);
             }
             case WriteRequest.ForwardWrite write -> coordinator.onForwardedWrite(from, write);
             case PeerRequest.ListKeys list -> replica.serveKeyListing(from, list);
@@ -186,6 +184,14 @@ public final class Shard {
                                     context.epoch(),
                                     shardCount,
                                     lostWritesTracker.acceptLosses()));
+            case PeerRequest.IsCopied query ->
+                    context.reply(
+                            from,
+                            new PeerReply.Copied(
+                                    query.id(),
+                                    context.epoch(),
+                                    shardCount,
+                                    replicaCountRaiser.isCopied(query)));
             case ReportRequest report -> reporting.serve(from, report);
             case FeedPeerRequest<?> feed -> feeds.serve(from, feed);
             case RegisterRequest<?> register -> strongShard.serve(from, register);

@@ -1,6 +1,7 @@
 package coterie.storage;
 
 import coterie.ring.PartitionId;
+import java.util.List;
 
 /**
  * Maps partitions to a node's shards. The number of shards may differ between nodes.
@@ -21,5 +22,10 @@ public record ShardMap(int shards) {
     /** Returns the zero-based index of the shard that stores the partition. */
     public int shardOf(PartitionId partition) {
         return partition.value() % shards;
+    }
+
+    /** Returns those of the partitions that belong to other shards than the given one. */
+    public List<PartitionId> withoutShardOf(PartitionId partition, List<PartitionId> partitions) {
+        return partitions.stream().filter(other -> shardOf(other) != shardOf(partition)).toList();
     }
 }

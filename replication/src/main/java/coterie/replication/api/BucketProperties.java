@@ -2,7 +2,7 @@ package coterie.replication.api;
 
 import coterie.storage.StoredRecord;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.Consumer;
 
 /**
  * A bucket's settings, which apply unless a request overrides them.
@@ -12,18 +12,11 @@ import java.util.function.Function;
  * @param w the acknowledgements that a write needs
  * @param kind whether fallbacks may replace primaries
  * @param conflict how concurrent values are resolved
- * @param earlierN the bucket's previous values of n, under which existing values may have been
- *     written
  * @param ttlMillis the default time to live, or 0 for none; it applies to strong keys too
  * @param changesMillis the change feed's retention, which is how far a consumer may fall behind, or
  *     0 for no feed
- * @param feedId changes whenever all cursors become invalid; 0 for no feed
- * @param oldestCursorMillis the cluster time before which cursors had expired when the retention
- *     was last raised, or 0. Those cursors stay expired, because tombstones that they have not
- *     reached may have been purged
  * @param overwrite whether a write without a context replaces what a read would return
- * @param emptinessCheckId identifies the check that may clear {@code earlierN}, or 0. A change of n
- *     cancels the check
+ * @param state what the cluster has recorded about the bucket, which no client can set
  */
 public record BucketProperties(
         int n,
@@ -31,13 +24,21 @@ public record BucketProperties(
         ReplicaCount w,
         Quorum.Kind kind,
         Conflict conflict,
-        ReplicationFactors earlierN,
         long ttlMillis,
         long changesMillis,
-        long feedId,
-        long oldestCursorMillis,
         boolean overwrite,
-        long emptinessCheckId) {
+        State state) {
+
+    /**
+     * @param feedId changes whenever all cursors become invalid; 0 for no feed
+     * @param oldestCursorMillis the cluster time before which cursors had expired when the
+     *     retention was last raised, or 0. Those cursors stay expired, because tombstones that they
+     *     have not reached may have been purged
+     */
+    public record State(long feedId, long oldestCursorMillis, QuorumChange quorumChange) {
+        static final State NONE = new State(0, 0, QuorumChange.NONE);
+    }
+
     /** The shortest time to live. */
     public static final long MIN_TTL_MILLIS = 1_000;
 
@@ -92,121 +93,95 @@ public record BucketProperties(
         }
         if (changesMillis < 0
                 || changesMillis > MAX_CHANGES_MILLIS
-                || (changesMillis == 0) != (feedId == 0)) {
+                || (changesMillis == 0) != (state.feedId == 0)) {
             throw new IllegalArgumentException(
-                    "invalid feed retention " + changesMillis + " ms or feed id " + feedId);
+                    "invalid feed retention " + changesMillis + " ms or feed id " + state.feedId);
         }
         if (kind == Quorum.Kind.SESSION) {
             throw new IllegalArgumentException("only a request can ask for a session");
-        }
-        if (earlierN.isEmpty()) {
-            emptinessCheckId = 0;
         }
     }
 
     /** Creates properties with no earlier n, time to live or change feed. */
     public BucketProperties(
             int n, ReplicaCount r, ReplicaCount w, Quorum.Kind kind, Conflict conflict) {
-        this(n, r, w, kind, conflict, ReplicationFactors.NONE, 0, 0, 0, 0, false, 0);
+        this(n, r, w, kind, conflict, 0, 0, false, State.NONE);
     }
 
-    /** Returns a copy with these previous values of n, excluding the current value. */
-    public BucketProperties withEarlierN(ReplicationFactors factors) {
-        return new BucketProperties(
-                n,
-                r,
-                w,
-                kind,
-                conflict,
-                factors.without(n),
-                ttlMillis,
-                changesMillis,
-                feedId,
-                oldestCursorMillis,
-                overwrite,
-                emptinessCheckId);
+    /** A mutable copy, so that only this class lists all components. */
+    private static final class Builder {
+        int n;
+        ReplicaCount r;
+        ReplicaCount w;
+        Quorum.Kind kind;
+        Conflict conflict;
+        long ttlMillis;
+        long changesMillis;
+        boolean overwrite;
+        State state;
+
+        Builder(BucketProperties from) {
+            n = from.n;
+            r = from.r;
+            w = from.w;
+            kind = from.kind;
+            conflict = from.conflict;
+            ttlMillis = from.ttlMillis;
+            changesMillis = from.changesMillis;
+            overwrite = from.overwrite;
+            state = from.state;
+        }
+
+        void copy(Name name, BucketProperties from) {
+            switch (name) {
+                case N -> n = from.n;
+                case R -> r = from.r;
+                case W -> w = from.w;
+                case QUORUM -> kind = from.kind;
+                case CONFLICT -> conflict = from.conflict;
+                case TTL -> ttlMillis = from.ttlMillis;
+                case CHANGES -> setFeed(from.changesMillis, from.feedId());
+                case OVERWRITE -> overwrite = from.overwrite;
+            }
+        }
+
+        void setFeed(long millis, long id) {
+            changesMillis = millis;
+            state = new State(millis == 0 ? 0 : id, 0, state.quorumChange);
+        }
+
+        BucketProperties build() {
+            return new BucketProperties(
+                    n, r, w, kind, conflict, ttlMillis, changesMillis, overwrite, state);
+        }
+    }
+
+    private BucketProperties with(Consumer<Builder> change) {
+        Builder builder = new Builder(this);
+        change.accept(builder);
+        return builder.build();
     }
 
     /** Returns a copy with this default time to live, where 0 means none. */
     public BucketProperties withTtl(long millis) {
-        return new BucketProperties(
-                n,
-                r,
-                w,
-                kind,
-                conflict,
-                earlierN,
-                millis,
-                changesMillis,
-                feedId,
-                oldestCursorMillis,
-                overwrite,
-                emptinessCheckId);
+        return with(copy -> copy.ttlMillis = millis);
     }
 
     /** Returns a copy with this change feed retention and id, where 0 ms means no feed. */
     public BucketProperties withFeed(long millis, long id) {
-        return new BucketProperties(
-                n,
-                r,
-                w,
-                kind,
-                conflict,
-                earlierN,
-                ttlMillis,
-                millis,
-                millis == 0 ? 0 : id,
-                0,
-                overwrite,
-                emptinessCheckId);
-    }
-
-    public BucketProperties withOldestCursor(long millis) {
-        return new BucketProperties(
-                n,
-                r,
-                w,
-                kind,
-                conflict,
-                earlierN,
-                ttlMillis,
-                changesMillis,
-                feedId,
-                millis,
-                overwrite,
-                emptinessCheckId);
+        return with(copy -> copy.setFeed(millis, id));
     }
 
     public BucketProperties withOverwrite(boolean isOn) {
-        return new BucketProperties(
-                n,
-                r,
-                w,
-                kind,
-                conflict,
-                earlierN,
-                ttlMillis,
-                changesMillis,
-                feedId,
-                oldestCursorMillis,
-                isOn,
-                emptinessCheckId);
+        return with(copy -> copy.overwrite = isOn);
     }
 
-    public BucketProperties withEmptinessCheck(long id) {
-        return new BucketProperties(
-                n,
-                r,
-                w,
-                kind,
-                conflict,
-                earlierN,
-                ttlMillis,
-                changesMillis,
-                feedId,
-                oldestCursorMillis,
-                overwrite,
-                id);
+    public BucketProperties withOldestCursor(long millis) {
+        return with(copy -> copy.state = new State(feedId(), millis, quorumChange()));
+    }
+
+    public BucketProperties withQuorumChange(QuorumChange change) {
+        return with(copy -> copy.state = new State(feedId(), oldestCursorMillis(), change));
     }
 
     /**
@@ -215,51 +190,41 @@ public record BucketProperties(
      * @throws IllegalArgumentException if r or w would exceed n
      */
     public BucketProperties patched(Set<Name> names, BucketProperties values) {
-        Function<Name, BucketProperties> source = name -> names.contains(name) ? values : this;
-        BucketProperties feed = source.apply(Name.CHANGES);
-        return new BucketProperties(
-                        source.apply(Name.N).n,
-                        source.apply(Name.R).r,
-                        source.apply(Name.W).w,
-                        source.apply(Name.QUORUM).kind,
-                        source.apply(Name.CONFLICT).conflict)
-                .withTtl(source.apply(Name.TTL).ttlMillis)
-                .withFeed(feed.changesMillis, feed.feedId)
-                .withOverwrite(source.apply(Name.OVERWRITE).overwrite);
+        return with(copy -> {
+            copy.state = new State(feedId(), 0, QuorumChange.NONE);
+            names.forEach(name -> copy.copy(name, values));
+        });
+    }
+
+    public long feedId() {
+        return state.feedId;
+    }
+
+    public long oldestCursorMillis() {
+        return state.oldestCursorMillis;
+    }
+
+    public QuorumChange quorumChange() {
+        return state.quorumChange;
+    }
+
+    /** The other values of n in {@link #quorumChange}. */
+    public ReplicationFactors earlierN() {
+        ReplicationFactors factors = ReplicationFactors.NONE;
+        for (int earlier : quorumChange().earlierW().keySet()) {
+            factors = earlier == n ? factors : factors.with(earlier);
+        }
+        return factors;
     }
 
     /** The timestamp of the oldest feed cursor that is still valid at the given cluster time. */
     public long oldestCursorAt(long nowMillis) {
-        return Math.max(oldestCursorMillis, nowMillis - changesMillis);
+        return Math.max(oldestCursorMillis(), nowMillis - changesMillis);
     }
 
     /** Version 0.2.0 cannot read a bucket with either of these properties. */
     public boolean hasTtlOrFeed() {
         return ttlMillis != 0 || changesMillis != 0;
-    }
-
-    /**
-     * The bucket's r, raised if necessary so that a read overlaps every write that w primaries
-     * stored, including writes under an earlier n.
-     *
-     * @param memberCount how many members may hold partitions
-     */
-    public ReplicaCount overlappingR(int memberCount) {
-        int replicas = Math.min(n, memberCount);
-        int minReplicasWithWrite = w.resolve(replicas);
-        for (int earlier : earlierN.values()) {
-            int earlierReplicas = Math.min(earlier, memberCount);
-            minReplicasWithWrite =
-                    Math.min(
-                            minReplicasWithWrite,
-                            Math.min(w.resolve(earlierReplicas), earlierReplicas)
-                                    - Math.max(0, earlierReplicas - replicas));
-        }
-        int required = replicas - Math.max(1, minReplicasWithWrite) + 1;
-        if (r.resolve(replicas) > replicas) {
-            return ReplicaCount.Symbolic.ALL;
-        }
-        return r.resolve(replicas) >= required ? r : new ReplicaCount.Exactly(required);
     }
 
     private static void requireAtMostN(String name, ReplicaCount count, int n) {

@@ -30,9 +30,11 @@ public record Coverage(
     public static Coverage despite(Failure.QuorumNotMet failure, boolean isPartial) {
         return new Coverage(
                 failure.replicas().stream()
-                        .filter(report -> report.state() != Failure.ReplicaState.OK)
+                        .filter(report ->
+                                report.state() != Failure.ReplicaState.OK
+                                        || !report.replica().isPrimary())
                         .filter(report -> report.state() != Failure.ReplicaState.PENDING)
-                        .map(report -> report.replica().node())
+                        .map(report -> report.replica().intendedPrimary())
                         .toList(),
                 isPartial);
     }

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param kind the requested kind of quorum, or null for the bucket's default
  * @param timeoutNanos the timeout, counted from when the node accepts the request
  * @param trace records the request's steps, or null
+ * @param overlapsWrites see {@link #overlapping}
  */
 public record GetRequest(
         Key key,
@@ -21,7 +22,19 @@ public record GetRequest(
         @Nullable ReplicaCount r,
         Quorum.@Nullable Kind kind,
         long timeoutNanos,
-        @Nullable RequestTrace trace) {
+        @Nullable RequestTrace trace,
+        boolean overlapsWrites) {
+
+    public GetRequest(
+            Key key,
+            @Nullable CausalContext minContext,
+            @Nullable Integer n,
+            @Nullable ReplicaCount r,
+            Quorum.@Nullable Kind kind,
+            long timeoutNanos,
+            @Nullable RequestTrace trace) {
+        this(key, minContext, n, r, kind, timeoutNanos, trace, false);
+    }
 
     /** Creates an untraced read. */
     public GetRequest(
@@ -36,10 +49,18 @@ public record GetRequest(
 
     /** Returns a copy with another required context and timeout. */
     public GetRequest withMinContext(CausalContext context, long remainingNanos) {
-        return new GetRequest(key, context, n, r, kind, remainingNanos, trace);
+        return new GetRequest(key, context, n, r, kind, remainingNanos, trace, overlapsWrites);
     }
 
     public GetRequest withTimeout(long remainingNanos) {
-        return new GetRequest(key, minContext, n, r, kind, remainingNanos, trace);
+        return new GetRequest(key, minContext, n, r, kind, remainingNanos, trace, overlapsWrites);
+    }
+
+    /**
+     * Returns a copy for a read that decides what a write replaces. Unless it names its R, it also
+     * waits for enough primaries to overlap the bucket's w, and is partial without them.
+     */
+    public GetRequest overlapping() {
+        return new GetRequest(key, minContext, n, r, kind, timeoutNanos, trace, true);
     }
 }

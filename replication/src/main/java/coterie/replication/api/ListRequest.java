@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  *     a partial listing
  * @param kind selects the preference list if there are several regions; null for the bucket's
  * @param timeoutNanos the timeout
+ * @param needsOverlap see {@link #overlapping}
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record ListRequest(
@@ -24,10 +25,23 @@ public record ListRequest(
         @Nullable Integer n,
         @Nullable ReplicaCount r,
         Quorum.@Nullable Kind kind,
-        long timeoutNanos) {
+        long timeoutNanos,
+        boolean needsOverlap) {
 
     /** The maximum number of keys in one response. */
     public static final int MAX_LIMIT = 10_000;
+
+    public ListRequest(
+            String bucket,
+            byte[] prefix,
+            byte @Nullable [] after,
+            int limit,
+            @Nullable Integer n,
+            @Nullable ReplicaCount r,
+            Quorum.@Nullable Kind kind,
+            long timeoutNanos) {
+        this(bucket, prefix, after, limit, n, r, kind, timeoutNanos, false);
+    }
 
     /** Creates a request with the bucket's N. */
     public ListRequest(
@@ -47,7 +61,11 @@ public record ListRequest(
         this(bucket, prefix, after, limit, null, null, timeoutNanos);
     }
 
-    public ListRequest withQuorum(@Nullable Integer newN, ReplicaCount newR) {
-        return new ListRequest(bucket, prefix, after, limit, newN, newR, kind, timeoutNanos);
+    /**
+     * Returns a copy for deleting or exporting the keys. Unless it names its R, it fails without
+     * enough primaries to overlap the bucket's w.
+     */
+    public ListRequest overlapping() {
+        return new ListRequest(bucket, prefix, after, limit, n, r, kind, timeoutNanos, true);
     }
 }

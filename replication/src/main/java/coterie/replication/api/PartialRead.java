@@ -1,6 +1,9 @@
 package coterie.replication.api;
 
-/** What the read before a write has reached, if that was fewer than R primaries. */
+/**
+ * What a read has reached, if that was too few primaries. The ordinals go over the wire: append
+ * only.
+ */
 public enum PartialRead {
     /** R nodes, including a verified primary. */
     SOME_PRIMARIES,

@@ -1,6 +1,8 @@
 package coterie.replication.api;
 
 import coterie.storage.StoredRecord;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,10 +13,9 @@ import org.jspecify.annotations.Nullable;
  *     at the current number of members
  * @param count how many replicas must respond
  * @param kind whose responses count
- * @param earlierN previous values of N. A majority must also respond for each of them, because two
- *     of the first three nodes and three of five need not intersect
+ * @param extras further quorums, with which the request overlaps those that have another N or W
  */
-public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, ReplicationFactors earlierN) {
+public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, List<ExtraQuorum> extras) {
 
     /**
      * @throws IllegalArgumentException if N is out of range, or the count is not between 1 and N
@@ -29,9 +30,9 @@ public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, Replicatio
         }
     }
 
-    /** Creates a quorum without earlier values of N. */
+    /** Creates a quorum without extras. */
     public QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind) {
-        this(n, count, kind, ReplicationFactors.NONE);
+        this(n, count, kind, List.of());
     }
 
     /**
@@ -67,58 +68,57 @@ public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, Replicatio
         }
         int requestedN = n != null ? n : bucket.n();
         return new QuorumSpec(
-                requestedN,
-                count != null ? count : capAtN(defaultCount, requestedN),
-                kind != null ? kind : bucket.kind(),
-                isSession ? bucket.earlierN() : ReplicationFactors.NONE);
+                        requestedN,
+                        count != null ? count : defaultCount.cappedAt(requestedN),
+                        kind != null ? kind : bucket.kind())
+                .withMajoritiesOf(isSession ? bucket.earlierN() : ReplicationFactors.NONE);
     }
 
     /** Returns a copy that also requires a majority for each of these values of N. */
-    public QuorumSpec withEarlierN(ReplicationFactors factors) {
-        return new QuorumSpec(n, count, kind, factors);
+    public QuorumSpec withMajoritiesOf(ReplicationFactors factors) {
+        QuorumSpec joint = this;
+        for (int other : factors.values()) {
+            joint = joint.with(ExtraQuorum.majorityOf(other));
+        }
+        return joint;
     }
 
-    /** A majority read must also find the majority writes that used an earlier n of the bucket. */
-    public QuorumSpec coveringEarlierWrites(BucketProperties bucket, int memberCount) {
-        return !bucket.earlierN().isEmpty()
-                        && n >= Math.min(bucket.n(), memberCount)
-                        && resolve(memberCount).isStrictMajority()
-                ? withEarlierN(bucket.earlierN())
-                : this;
-    }
-
-    /**
-     * The quorum of a read that precedes a write with this quorum.
-     *
-     * @param r null for the bucket's r, or in a session for a majority
-     */
-    public QuorumSpec forPrecedingRead(@Nullable ReplicaCount r, BucketProperties bucket) {
-        ReplicaCount defaultR =
-                kind == Quorum.Kind.SESSION ? ReplicaCount.Symbolic.QUORUM : bucket.r();
-        return new QuorumSpec(
-                n, capAtN(r == null || r.resolve(n) < 1 ? defaultR : r, n), kind, earlierN);
+    public QuorumSpec with(ExtraQuorum extra) {
+        if (extras.contains(extra)) {
+            return this;
+        }
+        List<ExtraQuorum> all = new ArrayList<>(extras);
+        all.add(extra);
+        return new QuorumSpec(n, count, kind, List.copyOf(all));
     }
 
     /**
      * The quorum with which a read writes its result back. Only session requests keep the earlier
-     * values of N, so other requests create no replicas beyond the current N.
+     * values of N, so other reads create no replicas beyond the current N.
      */
     public QuorumSpec forWriteBack() {
-        return kind == Quorum.Kind.SESSION || earlierN.isEmpty()
+        return kind == Quorum.Kind.SESSION || extras.isEmpty()
                 ? this
-                : withEarlierN(ReplicationFactors.NONE);
+                : new QuorumSpec(n, count, kind);
     }
 
-    /**
-     * The greatest of the current and earlier values of N, which is how many replicas must keep a
-     * write.
-     */
+    /** The greatest N of all quorums, which is how many replicas must keep a write. */
     public int maxReplicaCount() {
-        return Math.max(n, earlierN.max());
+        return maxN(false);
     }
 
-    private static ReplicaCount capAtN(ReplicaCount count, int n) {
-        return count.resolve(n) > n ? ReplicaCount.Symbolic.ALL : count;
+    /** The greatest N of the required quorums. The nodes after these can be fallbacks. */
+    public int primaryCount() {
+        return maxN(true);
+    }
+
+    private int maxN(boolean onlyRequired) {
+        int max = n;
+        for (int i = 0; i < extras.size(); i++) {
+            ExtraQuorum extra = extras.get(i);
+            max = extra.isRequired() || !onlyRequired ? Math.max(max, extra.n()) : max;
+        }
+        return max;
     }
 
     /**
@@ -130,7 +130,7 @@ public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, Replicatio
     public static QuorumSpec ofListing(BucketProperties bucket, ReplicaCount r, Quorum.Kind kind) {
         return new QuorumSpec(
                 bucket.n(),
-                capAtN(r, bucket.n()),
+                r.cappedAt(bucket.n()),
                 kind.usesLocalList() ? Quorum.Kind.LOCAL : Quorum.Kind.STRICT);
     }
 

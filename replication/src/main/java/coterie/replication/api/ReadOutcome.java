@@ -14,9 +14,19 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
      *     tombstones remain
      * @param latestWriteMillis with last-write-wins, the greatest write time of the merged record,
      *     if any; otherwise null
+     * @param shortfall what the read has reached, if it has missed an expected quorum; otherwise
+     *     null
      */
-    record Read(Siblings siblings, QuorumReceipt receipt, @Nullable Long latestWriteMillis)
+    record Read(
+            Siblings siblings,
+            QuorumReceipt receipt,
+            @Nullable Long latestWriteMillis,
+            Failure.@Nullable QuorumNotMet shortfall)
             implements ReadOutcome {
+
+        public Read(Siblings siblings, QuorumReceipt receipt, @Nullable Long latestWriteMillis) {
+            this(siblings, receipt, latestWriteMillis, null);
+        }
 
         /** Creates a result without a write time, for a bucket that keeps siblings. */
         public Read(Siblings siblings, QuorumReceipt receipt) {
@@ -29,7 +39,8 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
             return new Read(
                     siblings.visibleAt(nowMillis, lastWriteWins),
                     receipt,
-                    lastWriteWins ? maxSiblingWriteMillis() : latestWriteMillis);
+                    lastWriteWins ? maxSiblingWriteMillis() : latestWriteMillis,
+                    shortfall);
         }
 
         /**
@@ -37,7 +48,27 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
          * last-write-wins bucket.
          */
         public Read withLatestWriteMillis() {
-            return new Read(siblings, receipt, maxSiblingWriteMillis());
+            return new Read(siblings, receipt, maxSiblingWriteMillis(), shortfall);
+        }
+
+        /** Whether the read may have missed writes that it was meant to find. */
+        public boolean isPartial() {
+            return shortfall != null;
+        }
+
+        public @Nullable PartialRead partialRead() {
+            return shortfall == null ? null : PartialRead.of(shortfall);
+        }
+
+        public Coverage coverage() {
+            return shortfall == null ? Coverage.COMPLETE : Coverage.despite(shortfall, true);
+        }
+
+        /** Marks a write that relies on this read as partial, if this read is. */
+        public WriteOutcome qualify(WriteOutcome outcome) {
+            return shortfall != null && outcome instanceof WriteOutcome.Written written
+                    ? written.asPartial(PartialRead.of(shortfall))
+                    : outcome;
         }
 
         private @Nullable Long maxSiblingWriteMillis() {

@@ -6,6 +6,16 @@ public sealed interface ReplicaCount {
     /** The number of required responses for a key with {@code n} replicas. */
     int resolve(int n);
 
+    /** Returns {@code ALL} instead of a number above n. */
+    default ReplicaCount cappedAt(int n) {
+        return resolve(n) > n ? Symbolic.ALL : this;
+    }
+
+    /** The fewest of n replicas that include one of any this many. */
+    default int overlap(int n) {
+        return n - Math.min(resolve(n), n) + 1;
+    }
+
     /** Whether this is 1 for every N. */
     default boolean isOne() {
         return resolve(2) == 1;

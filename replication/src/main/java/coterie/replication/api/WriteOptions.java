@@ -17,6 +17,11 @@ public record WriteOptions(
 
     public static final WriteOptions DEFAULT = new WriteOptions(null, null, null, null, null);
 
+    /** An R below 1 is ignored. */
+    public WriteOptions {
+        r = r != null && r.resolve(1) < 1 ? null : r;
+    }
+
     public WriteOptions withOverwrite(boolean replaces) {
         return new WriteOptions(n, w, kind, r, replaces);
     }
@@ -26,7 +31,12 @@ public record WriteOptions(
      * again.
      */
     public WriteOptions resolvedAs(QuorumSpec quorum) {
-        return new WriteOptions(quorum.n(), quorum.count(), quorum.kind(), r, overwrites());
+        return new WriteOptions(
+                quorum.n(),
+                quorum.count(),
+                quorum.kind(),
+                r == null ? null : r.cappedAt(quorum.n()),
+                overwrites());
     }
 
     public boolean overwrites() {

@@ -2,8 +2,8 @@ package coterie.replication.quorum;
 
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Coverage;
+import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.ListRequest;
-import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
 import coterie.ring.NodeId;
@@ -11,6 +11,7 @@ import coterie.ring.PreferenceList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 
 /**
  * Queries all replicas, because an ordinary key that was written with a lower N is only on the
@@ -19,27 +20,35 @@ import java.util.Objects;
  * @param replicas the primaries for the largest of the request's, the bucket's and any earlier N
  * @param required the quorum without which the listing fails
  * @param requiresVerified whether only verified replicas count towards that quorum
- * @param expected the quorum without which the listing is partial
+ * @param expected the quorums without which the listing is partial
+ * @param writtenCount how many of the replicas receive new writes
  */
 record AllReplicasPlan(
-        List<NodeId> replicas, ReplicaSet required, boolean requiresVerified, ReplicaSet expected)
+        List<NodeId> replicas,
+        ReplicaSet required,
+        boolean requiresVerified,
+        List<ReplicaSet> expected,
+        int writtenCount)
         implements ListingPlan {
 
     static AllReplicasPlan of(
-            ListRequest request,
-            BucketProperties bucket,
-            QuorumSpec required,
-            PreferenceList list) {
+            ListRequest request, QuorumRules rules, QuorumSpec required, PreferenceList list) {
+        BucketProperties bucket = rules.bucket();
         int n = Math.min(Objects.requireNonNullElse(request.n(), bucket.n()), list.size());
         int largestN = bucket.earlierN().with(bucket.n()).with(n).values().getLast();
-        ReplicaCount r = Objects.requireNonNullElse(request.r(), bucket.overlappingR(n));
-        int overlap = request.r() == null ? n - bucket.w().resolve(n) + 1 : 1;
-        Quorum expected = new Quorum(n, Math.clamp(r.resolve(n), overlap, n), required.kind());
+        ReplicaCount r = Objects.requireNonNullElse(request.r(), bucket.r());
+        QuorumSpec read = new QuorumSpec(n, r.cappedAt(n), required.kind());
+        List<ReplicaSet> expected =
+                rules.forOverlappingRead(read, request.r() != null).extras().stream()
+                        .map(extra -> ReplicaSet.of(list, extra))
+                        .distinct()
+                        .toList();
         return new AllReplicasPlan(
                 list.all().subList(0, Math.min(largestN, list.size())),
                 ReplicaSet.of(list, required),
-                request.r() != null,
-                new ReplicaSet(expected, list.all().subList(0, n), List.of()));
+                request.r() != null || request.needsOverlap(),
+                expected,
+                rules.changesEnd() ? largestN : Math.max(n, bucket.n()));
     }
 
     @Override
@@ -47,10 +56,9 @@ record AllReplicasPlan(
         return replicas.size();
     }
 
-    /** False for a replica of an earlier N only, which lacks all newer keys. */
     @Override
     public boolean disputesByOmission(NodeId node) {
-        return required.primaries().contains(node) || expected.primaries().contains(node);
+        return replicas.indexOf(node) < writtenCount;
     }
 
     @Override
@@ -60,10 +68,10 @@ record AllReplicasPlan(
 
     @Override
     public Coverage coverageOf(Map<NodeId, Boolean> responses) {
-        // A write that an unverified primary has lost is on another one, if it still exists.
-        boolean isComplete =
-                responses.keySet().containsAll(expected.primaries())
-                        || hasQuorum(expected, responses, true);
+        Map<NodeId, ReplicaState> states = new TreeMap<>();
+        responses.forEach((node, isVerified) ->
+                states.put(node, isVerified ? ReplicaState.OK : ReplicaState.UNVERIFIED));
+        boolean isComplete = expected.stream().allMatch(set -> set.isCoveredBy(states::get));
         return new Coverage(
                 replicas.stream().filter(node -> !responses.containsKey(node)).toList(),
                 !isComplete);

@@ -126,11 +126,13 @@ public final class Coordinator {
             listener.accept(
                     invalidQuorum(request.n(), request.r(), bucket.r(), bucket, memberCount));
         } else if (checkLease(quorum, listener) && shard.requestLimiter().admitOrReject(listener)) {
+            QuorumRules rules = QuorumRules.of(shard, bucket, quorum.kind(), request.n());
             read(
                     request,
-                    request.n() == null
-                            ? quorum.coveringEarlierWrites(bucket, memberCount)
-                            : quorum,
+                    request.overlapsWrites()
+                            ? rules.forOverlappingRead(quorum, request.r() != null)
+                            : rules.forRead(quorum),
+                    ReadPurpose.RETURN,
                     withVisibleSiblings(
                             bucket, shard.requestLimiter().releaseOnCompletion(listener)));
         }
@@ -140,11 +142,17 @@ public final class Coordinator {
         return shard.placement().listSize(requested == null ? bucket.kind() : requested);
     }
 
-    ReadOperation newRead(GetRequest request, QuorumSpec quorum, Consumer<ReadOutcome> listener) {
-        return new ReadOperation(shard, replica, request, quorum, listener);
-    }
-
-    void read(GetRequest request, QuorumSpec quorum, Consumer<ReadOutcome> listener) {
+    /** Executes a read that has been admitted, or is part of a write. */
+    void read(
+            GetRequest request,
+            QuorumSpec quorum,
+            ReadPurpose purpose,
+            Consumer<ReadOutcome> listener) {
+        CausalContext clientContext = request.minContext();
+        if (clientContext == null) {
+            new ReadOperation(shard, replica, request, quorum, purpose, listener).start();
+            return;
+        }
         long deadline = shard.environment().nanos() + request.timeoutNanos();
         Consumer<ReadOutcome> onFirstAttempt =
                 outcome -> {
@@ -157,16 +165,10 @@ public final class Coordinator {
                         listener.accept(outcome);
                     }
                 };
-        CausalContext clientContext = request.minContext();
-        if (clientContext == null) {
-            newRead(request, quorum, listener).start();
-        } else {
-            CausalContext requiredContext =
-                    clientContext.without(prunedEntries.forKey(request.key()));
-            GetRequest prunedRequest =
-                    request.withMinContext(requiredContext, request.timeoutNanos());
-            newRead(prunedRequest, quorum, onFirstAttempt).start();
-        }
+
+        CausalContext requiredContext = clientContext.without(prunedEntries.forKey(request.key()));
+        GetRequest prunedRequest = request.withMinContext(requiredContext, request.timeoutNanos());
+        new ReadOperation(shard, replica, prunedRequest, quorum, purpose, onFirstAttempt).start();
     }
 
     /**
@@ -198,7 +200,9 @@ public final class Coordinator {
                         listener.accept(failure);
                     } else {
                         GetRequest retry = request.withMinContext(clusterContext, remainingNanos);
-                        newRead(retry, quorum, listener).start();
+                        new ReadOperation(
+                                        shard, replica, retry, quorum, ReadPurpose.RETURN, listener)
+                                .start();
                     }
                 };
         long contextTimeoutNanos = PeerMonitor.fallbackDelayNanos(timeoutNanos);
@@ -253,13 +257,14 @@ public final class Coordinator {
         } else if (checkLease(quorum, listener) && shard.requestLimiter().admitOrReject(listener)) {
             Consumer<WriteOutcome> trackedListener =
                     shard.requestLimiter().releaseOnCompletion(listener);
+            QuorumRules rules = QuorumRules.of(shard, bucket, quorum.kind(), options.n());
             if (ReadBeforeWrite.isNeeded(request, quorum, bucket)) {
-                new ReadBeforeWrite(this, request, quorum, bucket, trackedListener).start();
+                new ReadBeforeWrite(this, request, quorum, rules, trackedListener).start();
             } else {
                 // A context says exactly what the write replaces.
                 put(
                         options.overwrites() ? request.withOverwrite(false) : request,
-                        quorum,
+                        rules.forWrite(quorum),
                         trackedListener);
             }
         }
@@ -414,13 +419,14 @@ public final class Coordinator {
 
     public void list(ListRequest request, Consumer<ListOutcome> listener) {
         BucketProperties bucket = shard.rings().bucketProperties(request.bucket());
-        QuorumSpec quorum =
-                QuorumSpec.ofListing(
-                        bucket,
-                        request.r() == null ? ReplicaCount.Symbolic.ONE : request.r(),
-                        listingKind(request.kind(), bucket));
+        Quorum.Kind kind = listingKind(request.kind(), bucket);
+        QuorumRules rules = QuorumRules.of(shard, bucket, kind, request.n());
+        QuorumSpec quorum = QuorumSpec.ofListing(bucket, rules.minR(request), kind);
         if (shard.requestLimiter().admitOrReject(listener)) {
-            boolean isCheap = readsOneReplica(request.n(), request.r(), bucket);
+            // While n changes, one replica may lack all the keys.
+            boolean isCheap =
+                    readsOneReplica(request.n(), request.r(), bucket)
+                            && bucket.earlierN().isEmpty();
             new ListOperation<>(
                             shard,
                             request,
@@ -428,7 +434,7 @@ public final class Coordinator {
                             list ->
                                     isCheap
                                             ? ListingPlan.AnyQuorum.of(quorum, list)
-                                            : AllReplicasPlan.of(request, bucket, quorum, list),
+                                            : AllReplicasPlan.of(request, rules, quorum, list),
                             shard.requestLimiter()
                                     .releaseOnCompletion(
                                             new RegionCoverage(shard).ofListing(listener)))
@@ -441,7 +447,9 @@ public final class Coordinator {
         Quorum.Kind kind = listingKind(request.kind(), bucket);
         QuorumSpec quorum =
                 QuorumSpec.ofListing(bucket, request.r() == null ? bucket.r() : request.r(), kind);
-        quorum = quorum.coveringEarlierWrites(bucket, shard.placement().listSize(quorum.kind()));
+        quorum =
+                QuorumRules.of(shard, bucket, kind, null)
+                        .forRead(quorum, kind != Quorum.Kind.SLOPPY);
         OrdinaryKeyRangeSource source =
                 new OrdinaryKeyRangeSource(
                         shard, replica, bucket, quorum, kind, otherN(request, bucket));

@@ -1,6 +1,7 @@
 package coterie.replication.quorum;
 
 import coterie.replication.api.BucketProperties;
+import coterie.replication.api.ExtraQuorum;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.Quorum;
@@ -41,7 +42,7 @@ record OrdinaryKeyRangeSource(
 
     @Override
     public RangeSource requiringOtherN() {
-        QuorumSpec joint = quorum.withEarlierN(quorum.earlierN().with(otherN));
+        QuorumSpec joint = quorum.with(ExtraQuorum.majorityOf(otherN));
         return new OrdinaryKeyRangeSource(shard, replica, bucket, joint, kind, otherN);
     }
 
@@ -87,7 +88,7 @@ record OrdinaryKeyRangeSource(
                         case Failure failure -> onFailure.accept(failure);
                     }
                 };
-        new ReadOperation(shard, replica, request, quorum, listener).start();
+        new ReadOperation(shard, replica, request, quorum, ReadPurpose.RETURN, listener).start();
     }
 
     private RangeOutcome.Entry entry(Key key, ReadOutcome.Read read) {

@@ -1,6 +1,7 @@
 package coterie.replication.quorum;
 
 import static coterie.storage.version.Tombstone.TOMBSTONE;
+import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import coterie.replication.api.BucketProperties;
@@ -12,7 +13,6 @@ import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListOutcome.Listed;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
-import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongKeys;
@@ -24,7 +24,6 @@ import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
-import coterie.ring.Target;
 import coterie.storage.Change;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,29 +69,9 @@ public sealed interface PrefixDelete {
             @Nullable ReplicaCount w)
             implements PrefixDelete {
 
-        /** By default, it overlaps W. A lower R would skip the keys that a stale replica lacks. */
-        private ReplicaCount minR() {
-            if (page.r() != null) {
-                return page.r();
-            }
-            BucketProperties bucket = cluster.metadata().bucket(page.bucket());
-            int members = cluster.eligibleOwnerCount();
-            int n = requireNonNullElse(page.n(), Math.min(bucket.n(), members));
-            ReplicaCount r = bucket.overlappingR(members);
-            if (page.kind() == Quorum.Kind.SESSION && 2 * r.resolve(n) <= n) {
-                return ReplicaCount.Symbolic.QUORUM;
-            }
-            return r.resolve(n) > n ? ReplicaCount.Symbolic.ALL : r;
-        }
-
         @Override
         public void list(Consumer<ListOutcome> listener) {
-            ReplicaCount r = minR();
-            // A listing with R = 1 reads only one replica, unless it names another N.
-            boolean needsN = page.n() == null && page.r() == null && r.isOne();
-            store.list(
-                    needsN ? page.withQuorum(1, r) : page.withQuorum(page.n(), r),
-                    outcome -> listener.accept(ignoringExtraKeys(outcome)));
+            store.list(page.overlapping(), outcome -> listener.accept(ignoringExtraKeys(outcome)));
         }
 
         /** A partial listing of all replicas only has too many keys, which does no harm here. */
@@ -112,9 +91,8 @@ public sealed interface PrefixDelete {
             private final Key key;
             private final LongSupplier remainingNanos;
             private final Consumer<Outcome> listener;
-            private final ReplicaCount minR = minR();
+
             private Coverage coverage;
-            private int required;
 
             KeyDelete(Key key, Coverage soFar, LongSupplier nanos, Consumer<Outcome> listener) {
                 this.key = key;
@@ -130,18 +108,34 @@ public sealed interface PrefixDelete {
                                 cluster.ring().partitioner().of(key),
                                 requireNonNullElse(page.n(), bucket.n()),
                                 requireNonNullElse(page.kind(), bucket.kind()));
-                required = Math.min(minR.resolve(list.n()), list.n());
+
                 List<NodeId> available = new ArrayList<>(list.primaries());
                 available.removeAll(coverage.missingReplicas());
-                if (available.size() <= required || (page.r() != null && minR.isOne())) {
+                ReplicaCount r = page.r();
+                int minR =
+                        Math.max(
+                                requireNonNullElse(r, bucket.r()).resolve(list.n()),
+                                r == null ? bucket.w().overlap(list.n()) : 1);
+                if (available.size() <= minR || (r != null && r.isOne())) {
                     readMinimum();
-                } else {
-                    ReplicaCount r = new ReplicaCount.Exactly(available.size());
-                    read(r, page.kind(), remainingNanos.getAsLong() / 3, this::onPrimariesMissed);
+                    return;
                 }
+                read(
+                        new ReplicaCount.Exactly(available.size()),
+                        remainingNanos.getAsLong() / 3,
+                        this::onAvailableRead);
             }
 
-            private void onPrimariesMissed(Failure failure) {
+            private void onAvailableRead(ReadOutcome outcome) {
+                if (outcome instanceof ReadOutcome.Read read && !read.isPartial()) {
+                    write(read, coverage);
+                    return;
+                }
+                Failure failure =
+                        switch (outcome) {
+                            case ReadOutcome.Read read -> requireNonNull(read.shortfall());
+                            case Failure other -> other;
+                        };
                 coverage =
                         coverage.and(
                                 failure instanceof Failure.QuorumNotMet notMet
@@ -151,44 +145,22 @@ public sealed interface PrefixDelete {
             }
 
             private void readMinimum() {
-                Consumer<Failure> fail = failure -> listener.accept(new Failed(failure, false));
-                read(minR, page.kind(), remainingNanos.getAsLong(), fail);
-            }
-
-            private void read(
-                    ReplicaCount r,
-                    Quorum.@Nullable Kind kind,
-                    long nanos,
-                    Consumer<Failure> onFailure) {
-                store.get(
-                        new GetRequest(key, null, page.n(), r, kind, nanos),
+                read(
+                        page.r(),
+                        remainingNanos.getAsLong(),
                         outcome -> {
                             switch (outcome) {
-                                case ReadOutcome.Read read -> onRead(read);
-                                case Failure failure -> onFailure.accept(failure);
+                                case ReadOutcome.Read read ->
+                                        write(read, coverage.and(read.coverage()));
+                                case Failure failure -> listener.accept(new Failed(failure, false));
                             }
                         });
             }
 
-            private void onRead(ReadOutcome.Read read) {
-                List<NodeId> replaced =
-                        read.receipt().replicas().stream()
-                                .filter(target -> !target.isPrimary())
-                                .map(Target::intendedPrimary)
-                                .toList();
-                coverage = coverage.and(new Coverage(replaced, false));
-                if (replaced.isEmpty()
-                        || read.receipt().replicas().size() - replaced.size() >= required) {
-                    write(read, coverage);
-                } else {
-                    // A fallback may merely have overtaken a primary.
-                    Coverage partial = coverage.and(Coverage.PARTIAL);
-                    read(
-                            minR,
-                            Quorum.Kind.LOCAL,
-                            remainingNanos.getAsLong() / 3,
-                            _ -> write(read, partial));
-                }
+            private void read(@Nullable ReplicaCount r, long nanos, Consumer<ReadOutcome> next) {
+                store.get(
+                        new GetRequest(key, null, page.n(), r, page.kind(), nanos).overlapping(),
+                        next);
             }
 
             private void write(ReadOutcome.Read read, Coverage total) {

@@ -39,6 +39,7 @@ public final class RangeOperation extends Operation<RangeOutcome> {
     private RunSearch search = RunSearch.INITIAL;
     private byte @Nullable [] lastKey;
     private boolean hasMore;
+    private boolean missesEarlierQuorum;
     private long pageBytes;
     private long fetchedBytes;
     private int deletedKeyCount;
@@ -91,6 +92,7 @@ public final class RangeOperation extends Operation<RangeOutcome> {
 
     private void onPageFetched(RangeQuorumRead.ComparedPage page) {
         hasMore = page.hasMore();
+        missesEarlierQuorum |= page.missesEarlierQuorum();
         search = page.nextSearch();
         coverage = coverage.and(page.coverage());
         for (RangeQuorumRead.Candidate candidate : page.candidates()) {
@@ -108,6 +110,8 @@ public final class RangeOperation extends Operation<RangeOutcome> {
 
     private void resolve(PendingKey pendingKey, RangeOutcome.@Nullable Entry entry) {
         pendingKey.entry = entry;
+        missesEarlierQuorum |=
+                entry != null && entry.ordinaryValue() != null && entry.ordinaryValue().isPartial();
         fetchedBytes += entry == null ? 0 : entry.sizeBytes();
     }
 
@@ -142,7 +146,10 @@ public final class RangeOperation extends Operation<RangeOutcome> {
         boolean isPartial = coverage.isPartial() && Objects.equals(request.n(), source.otherN());
         finish(
                 new RangeOutcome.Page(
-                        entries, next, new Coverage(coverage.missingReplicas(), isPartial)));
+                        entries,
+                        next,
+                        new Coverage(
+                                coverage.missingReplicas(), isPartial || missesEarlierQuorum)));
     }
 
     private boolean isFull() {

@@ -32,6 +32,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,7 +88,8 @@ final class RangeQuorumRead extends Operation<Failure>
             boolean hasMore,
             QuorumReceipt receipt,
             RunSearch nextSearch,
-            Coverage coverage) {}
+            Coverage coverage,
+            boolean missesEarlierQuorum) {}
 
     RangeQuorumRead(
             ShardContext shard,
@@ -120,7 +122,7 @@ final class RangeQuorumRead extends Operation<Failure>
                         : shard.placement()
                                 .readList(keys.partition(), source.otherN(), source.quorum().kind())
                                 .primaries();
-        otherPrimaries.stream()
+        Stream.concat(otherPrimaries.stream(), round.expectedNodes().stream())
                 .filter(node -> shard.isResponsive(node) && !node.equals(search.laggingReplica()))
                 .forEach(awaited::add);
     }
@@ -277,14 +279,24 @@ final class RangeQuorumRead extends Operation<Failure>
             }
             if (nextRow == null || isTruncated) {
                 return new ComparedPage(
-                        candidates, isTruncated, receipt, search.afterAgreement(), coverage());
+                        candidates,
+                        isTruncated,
+                        receipt,
+                        search.afterAgreement(),
+                        coverage(),
+                        !round.uncoveredSets().isEmpty());
             }
             if (isAtRun) {
                 List<RunSearch.Head> heads = pages.stream().map(PageCursor::head).toList();
                 DeletedRun run = nextRow.deletedRun();
                 if (!heads.stream().allMatch(head -> Objects.equals(head.run(), run))) {
                     return new ComparedPage(
-                            candidates, true, receipt, search.afterDifference(heads), coverage());
+                            candidates,
+                            true,
+                            receipt,
+                            search.afterDifference(heads),
+                            coverage(),
+                            !round.uncoveredSets().isEmpty());
                 }
                 pages.forEach(page -> page.rows().remove());
             }

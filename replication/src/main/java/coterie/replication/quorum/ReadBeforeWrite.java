@@ -3,11 +3,11 @@ package coterie.replication.quorum;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.KeyWrite;
-import coterie.replication.api.PartialRead;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.ShardContext;
@@ -30,6 +30,7 @@ final class ReadBeforeWrite {
     private final ShardContext shard;
     private final PutRequest request;
     private final QuorumSpec quorum;
+    private final QuorumRules rules;
     private final BucketProperties bucket;
     private final Consumer<WriteOutcome> listener;
     private final long deadline;
@@ -38,13 +39,15 @@ final class ReadBeforeWrite {
             Coordinator coordinator,
             PutRequest request,
             QuorumSpec quorum,
-            BucketProperties bucket,
+            QuorumRules rules,
             Consumer<WriteOutcome> listener) {
+        this.rules = rules;
+        this.bucket = rules.bucket();
         this.coordinator = coordinator;
         this.shard = coordinator.shard();
         this.request = request.withOverwrite(replacesAll(request, bucket));
         this.quorum = quorum;
-        this.bucket = bucket;
+
         this.listener = listener;
         this.deadline = shard.environment().nanos() + request.timeoutNanos();
     }
@@ -71,37 +74,26 @@ final class ReadBeforeWrite {
     }
 
     void start() {
-        QuorumSpec readQuorum = quorum.forPrecedingRead(request.options().r(), bucket);
-        if (request.options().n() == null) {
-            readQuorum =
-                    readQuorum.coveringEarlierWrites(
-                            bucket, shard.placement().listSize(quorum.kind()));
-        }
+        long timeoutNanos = request.timeoutNanos();
+        ReplicaCount r = request.options().r();
         if (request.action() instanceof KeyWrite.Touch(long expiresAtMillis)) {
             coordinator.read(
-                    request.precedingRead(request.context(), quorum, request.timeoutNanos()),
-                    readQuorum,
+                    request.precedingRead(request.context(), quorum, timeoutNanos),
+                    rules.forPrecedingRead(quorum, r),
+                    ReadPurpose.RETURN,
                     onSuccess(read -> touch(read, expiresAtMillis)));
             return;
         }
-        Consumer<ReadOutcome> onRead = onSuccess(read -> supersede(read.siblings(), listener));
-        if (quorum.kind() == Quorum.Kind.SESSION) {
-            coordinator
-                    .newRead(
-                            request.precedingRead(null, quorum, request.timeoutNanos()),
-                            readQuorum,
-                            onRead)
-                    .startIgnoringLoss();
-        } else {
-            // The write needs only W, so a read that misses R must leave it time.
-            coordinator
-                    .newRead(
-                            request.precedingRead(null, quorum, request.timeoutNanos() / 2),
-                            readQuorum,
-                            onRead)
-                    .startBeforeWrite((siblings, missed) ->
-                            supersede(siblings, outcome -> respondAsPartial(outcome, missed)));
+        boolean isSession = quorum.kind() == Quorum.Kind.SESSION;
+        if (r == null && !request.options().overwrites()) {
+            r = rules.defaultR(quorum); // a session's put must follow only the session's writes
         }
+        // Outside a session, the write needs only W, so a read that misses R must leave it time.
+        coordinator.read(
+                request.precedingRead(null, quorum, isSession ? timeoutNanos : timeoutNanos / 2),
+                rules.forPrecedingRead(quorum, r),
+                isSession ? ReadPurpose.REPLACE_IN_SESSION : ReadPurpose.REPLACE,
+                onSuccess(this::supersede));
     }
 
     private Consumer<ReadOutcome> onSuccess(Consumer<ReadOutcome.Read> next) {
@@ -113,24 +105,18 @@ final class ReadBeforeWrite {
         };
     }
 
-    private void respondAsPartial(WriteOutcome outcome, Failure missed) {
-        listener.accept(
-                outcome instanceof WriteOutcome.Written written
-                        ? written.asPartial(PartialRead.of(missed))
-                        : outcome);
-    }
-
-    /** Gives the write the same effect as on a replica that holds these siblings. */
-    private void supersede(Siblings siblings, Consumer<WriteOutcome> onOutcome) {
+    /** Gives the write the same effect as on a replica that holds what was read. */
+    private void supersede(ReadOutcome.Read read) {
+        Siblings siblings = read.siblings();
         Sibling latest = siblings.lastWritten();
         if (latest == null
                 || !(request.options().overwrites()
                         || isLastWriteWins(bucket)
                         || siblings.isAbsent())) {
-            write(request, onOutcome);
+            write(request, read);
         } else if (!request.action().isDelete()
                 && siblings.withoutExpiredEntries(shard.expiryCutoffMillis()).hasMapEntries()) {
-            onOutcome.accept(new WriteOutcome.Rejected(Change.WrongType.WRONG_TYPE));
+            listener.accept(new WriteOutcome.Rejected(Change.WrongType.WRONG_TYPE));
         } else {
             CausalContext context =
                     siblings.context()
@@ -143,7 +129,7 @@ final class ReadBeforeWrite {
                             Objects.requireNonNullElse(request.latestWriteMillis(), 0L));
             write(
                     request.withContext(context, isLastWriteWins(bucket) ? latestMillis : null),
-                    onOutcome);
+                    read);
         }
     }
 
@@ -166,13 +152,13 @@ final class ReadBeforeWrite {
                                         ? new KeyWrite.Store(content)
                                         : new KeyWrite.StoreTouched(touched))
                         .withContext(read.siblings().context(), visible.latestWriteMillis()),
-                listener);
+                read);
     }
 
-    private void write(PutRequest write, Consumer<WriteOutcome> onOutcome) {
+    private void write(PutRequest write, ReadOutcome.Read read) {
         coordinator.put(
                 write.withTimeout(Math.max(0, deadline - shard.environment().nanos())),
-                quorum,
-                onOutcome);
+                rules.forWrite(quorum),
+                outcome -> listener.accept(read.qualify(outcome)));
     }
 }

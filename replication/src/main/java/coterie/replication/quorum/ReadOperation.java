@@ -4,9 +4,9 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.Quorum;
-import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.quorum.ReadPolicy.Patience;
 import coterie.replication.quorum.replica.Replica;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
@@ -19,19 +19,14 @@ import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;
 import coterie.storage.ReplicatedRecord;
-import coterie.storage.version.CausalContext;
 import coterie.storage.version.DivergedException;
 import coterie.storage.version.Siblings;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Coordinates a client's read. It queries R primaries, and another if one is slow or fails, and
- * returns the merge of their records. In a sloppy quorum, a fallback replaces a primary that is
- * unreachable or silent for too long.
+ * Coordinates a read. It queries the nodes that its {@link ReadPolicy} selects, and returns the
+ * merge of their records.
  *
  * <p>If the quorum is a majority of primaries and the replies differ, the merge is written back to
  * R primaries before the response. No later majority read can then miss it (Attiya, Bar-Noy and
@@ -45,15 +40,14 @@ final class ReadOperation extends Operation<ReadOutcome>
     private final Replica replica;
     private final GetRequest request;
     private final QuorumSpec quorum;
-    private final List<NodeId> rankedPrimaries;
-    private final ReadReplies replies = new ReadReplies();
-    private final List<NodeId> emptyFallbacks = new ArrayList<>(0);
-    private final List<NodeId> primariesWithLoss = new ArrayList<>(0);
-    private boolean ignoresLoss;
+    private final ReadPurpose purpose;
+    private final ReadPolicy policy;
+    private final ReadReplies replies;
     private Round round;
-    private int wantedReplies;
+    private int hedges;
+    private boolean hasWaitedForContext;
+    private Patience patience = Patience.EXPECTED_QUORUMS;
     private Stage stage = Stage.GATHERING;
-    private @Nullable BiConsumer<Siblings, Failure> onQuorumMissed;
 
     private enum Stage {
         GATHERING,
@@ -70,6 +64,7 @@ final class ReadOperation extends Operation<ReadOutcome>
             Replica replica,
             GetRequest request,
             QuorumSpec quorum,
+            ReadPurpose purpose,
             Consumer<ReadOutcome> listener) {
         super(shard, request.timeoutNanos(), request.trace(), listener);
         this.replica = replica;
@@ -77,110 +72,57 @@ final class ReadOperation extends Operation<ReadOutcome>
         this.quorum = quorum;
         PreferenceList list = shard.placement().readList(request.key(), quorum);
         this.round = Round.of(List.of(list), quorum);
-        this.rankedPrimaries = shard.peers().rank(round.primaries());
-        this.wantedReplies = round.quorum().required();
-    }
-
-    /**
-     * Reads the values that a write is about to replace, which need no write-back.
-     *
-     * @param onMissed receives the merge of all replies if too few are from primaries, instead of
-     *     the listener
-     */
-    void startBeforeWrite(BiConsumer<Siblings, Failure> onMissed) {
-        onQuorumMissed = onMissed;
-        startIgnoringLoss();
-    }
-
-    /** Like {@link #startBeforeWrite}, but the result has {@link Siblings#onlyExpiryMarkers}. */
-    void startForMarkers(BiConsumer<Siblings, Failure> onMissed) {
-        replies.keepOnlyMarkers();
-        startBeforeWrite(onMissed);
-    }
-
-    /** Reads a lost key as absent, so that a write can replace it. */
-    void startIgnoringLoss() {
-        ignoresLoss = true;
-        start();
+        this.purpose = purpose;
+        this.replies = new ReadReplies(purpose == ReadPurpose.REPLACE_MARKERS);
+        this.policy =
+                new ReadPolicy(
+                        purpose,
+                        request.minContext(),
+                        shard.peers().rank(round.primaries()),
+                        shard::isResponsive,
+                        shard::isReachable);
     }
 
     void start() {
         advance();
-        if (!hasEnded()) {
-            armDeadline();
-            scheduleHedge();
-            if (quorum.isSloppy()) {
-                schedule(
-                        PeerMonitor.fallbackDelayNanos(request.timeoutNanos()),
-                        this::onSlowReplies);
-            }
+        if (hasEnded()) {
+            return;
+        }
+        armDeadline();
+        scheduleHedge();
+        boolean expectsMore = !round.uncoveredSets().isEmpty();
+        if (quorum.isSloppy() || expectsMore) {
+            schedule(PeerMonitor.fallbackDelayNanos(request.timeoutNanos()), this::onSlowReplies);
+        }
+        if (expectsMore && purpose.needsQuorum()) {
+            // The rest of the time is for the write-back, and for the write that may follow.
+            schedule(request.timeoutNanos() / 2, () -> waitOnlyFor(Patience.REQUIRED_QUORUMS));
         }
     }
 
-    /**
-     * Restarts the read on the new ring with the remaining timeout, unless it has already
-     * responded.
-     */
-    @Override
-    protected void onRingChanged() {
-        if (stage != Stage.RESPONDED) {
-            shard().recordEvent(Event.REPLANNED);
-            endWithoutResult();
-            GetRequest retry = request.withTimeout(remainingNanos());
-            ReadOperation restarted =
-                    new ReadOperation(shard(), replica, retry, quorum, listener());
-            restarted.onQuorumMissed = onQuorumMissed;
-            restarted.ignoresLoss = ignoresLoss;
-            if (replies.keepsOnlyMarkers()) {
-                restarted.replies.keepOnlyMarkers();
-            }
-            restarted.start();
+    /** Runs after each reply, failure and timer. */
+    private void advance() {
+        if (stage == Stage.RESPONDED) {
+            repairUnlessAwaitingReplies();
         }
-    }
-
-    /**
-     * Sends reads until enough replies are received or pending. A joint quorum, which spans several
-     * values of N, queries all its replicas.
-     */
-    private void sendReads() {
-        while (stage == Stage.GATHERING
-                && (round.isJointQuorum() || round.receivedOrPendingCount() < wantedReplies)) {
-            Target target = nextTarget();
-            if (target == null) {
-                return;
-            }
-            sendRead(target);
-        }
-    }
-
-    /**
-     * Returns the next node to query, or null if none remains. A sloppy read prefers responsive
-     * primaries, then fallbacks for unresponsive or failed primaries, and finally the unresponsive
-     * primaries.
-     */
-    private @Nullable Target nextTarget() {
-        for (NodeId primary : rankedPrimaries) {
-            boolean isEligible = !quorum.isSloppy() || shard().isResponsive(primary);
-            if (isEligible && !round.wasContacted(primary)) {
-                return Target.primary(primary);
+        while (stage == Stage.GATHERING) {
+            switch (policy.decide(round, replies, hedges, patience)) {
+                case ReadPolicy.Ask(Target target) -> sendRead(target);
+                case ReadPolicy.Verdict.RESPOND -> writeBackAndRespond();
+                case ReadPolicy.Verdict.FAIL -> fail();
+                case ReadPolicy.Verdict.WAIT -> {
+                    return;
+                }
             }
         }
-        for (NodeId primary : round.primariesNeedingFallback()) {
-            Target fallback = round.nextFallbackFor(primary, shard()::isResponsive);
-            if (fallback != null) {
-                return fallback;
-            }
-        }
-        for (NodeId primary : rankedPrimaries) {
-            if (!round.wasContacted(primary)) {
-                return Target.primary(primary);
-            }
-        }
-        return null;
     }
 
     private void sendRead(Target target) {
         NodeId node = target.node();
+        if (!hasWaitedForContext && policy.lacksContext(round, replies)) {
+            hasWaitedForContext = true;
+            shard().recordEvent(Event.READ_WAITED_FOR_CONTEXT);
+        }
         tracer().recordRequest(target, "read");
         round = round.withState(target, ReplicaState.PENDING);
         if (node.equals(shard().self())) {
@@ -198,54 +140,12 @@ final class ReadOperation extends Operation<ReadOutcome>
                 id,
                 shard().epoch(),
                 request.key(),
-                round.maxReplicaCount(),
+                Math.min(quorum.maxReplicaCount(), shard().placement().listSize(quorum.kind())),
                 round.quorum().required(),
                 !target.isPrimary(),
                 replies.knownDigest(request.key()),
                 // The whole local record provides the digest for older nodes.
-                replies.keepsOnlyMarkers() && !target.node().equals(shard().self()));
-    }
-
-    private void scheduleHedge() {
-        NodeId slowest = rankedPrimaries.getFirst();
-        for (NodeId primary : rankedPrimaries) {
-            if (!round.wasContacted(primary)) {
-                schedule(shard().peers().hedgeDelayNanos(slowest), this::hedge);
-                return;
-            }
-            slowest = primary;
-        }
-    }
-
-    private void hedge() {
-        if (stage == Stage.GATHERING) {
-            shard().recordEvent(Event.READ_HEDGED);
-            tracer().recordAction(shard().self(), "hedge");
-            wantedReplies++;
-            advance();
-            scheduleHedge();
-        }
-    }
-
-    /** Queries other nodes in place of those that have not replied. Late replies still count. */
-    private void onSlowReplies() {
-        if (stage == Stage.GATHERING) {
-            round = round.markPendingTimedOut();
-            pollWhileGathering();
-        }
-    }
-
-    /**
-     * Polls, because the failure detector does not notify this operation when an awaited primary
-     * becomes unreachable.
-     */
-    private void pollWhileGathering() {
-        if (stage == Stage.GATHERING) {
-            schedule(
-                    PeerMonitor.fallbackDelayNanos(request.timeoutNanos()),
-                    this::pollWhileGathering);
-            advance();
-        }
+                purpose == ReadPurpose.REPLACE_MARKERS && !target.node().equals(shard().self()));
     }
 
     private void onLocalReply(PeerReply.ReadReply reply) {
@@ -286,14 +186,7 @@ final class ReadOperation extends Operation<ReadOutcome>
             shard().recordEvent(Event.REPLICA_UNVERIFIED);
             shard().peers().markStale(from);
         }
-        if (!round.targetOf(from).isPrimary()
-                && !reply.matchesDigest()
-                && reply.record().siblings().context().isEmpty()) {
-            emptyFallbacks.add(from);
-        }
-        if (reply.isLost() && !ignoresLoss && round.targetOf(from).isPrimary()) {
-            primariesWithLoss.add(from);
-        }
+
         recordState(from, reply.verified() ? ReplicaState.OK : ReplicaState.UNVERIFIED);
         advance();
     }
@@ -309,103 +202,18 @@ final class ReadOperation extends Operation<ReadOutcome>
         tracer().recordReply(node, state);
     }
 
-    private void advance() {
-        if (stage == Stage.GATHERING) {
-            if (isClientContextUncovered() && wantedReplies < round.quorum().n()) {
-                shard().recordEvent(Event.READ_WAITED_FOR_CONTEXT);
-                wantedReplies = round.quorum().n();
-            }
-            sendReads();
-            for (NodeId primary : awaitedPrimaries()) {
-                if (stage == Stage.GATHERING && !round.wasContacted(primary)) {
-                    sendRead(Target.primary(primary));
-                }
-            }
-        }
-        switch (stage) {
-            case GATHERING -> {
-                switch (progress()) {
-                    case PENDING -> {}
-                    case IMPOSSIBLE -> {
-                        if (onQuorumMissed == null || round.awaitedTargets().isEmpty()) {
-                            fail(Event.QUORUM_IMPOSSIBLE);
-                        }
-                    }
-                    case MET -> {
-                        if (awaitedPrimaries().isEmpty()) {
-                            onQuorumMet();
-                        }
-                    }
-                }
-            }
-            case WRITING_BACK -> {}
-            case RESPONDED -> repairUnlessAwaitingReplies();
-        }
-    }
-
-    /** A fallback knows nothing of the writes that only the primaries have received. */
-    private boolean lacksPrimariesForWrite() {
-        return onQuorumMissed != null
-                && round.progress() == QuorumProgress.MET
-                && !round.hasEnoughPrimaries();
-    }
-
-    private boolean hasFoundOnlyLoss() {
-        return !primariesWithLoss.isEmpty() && replies.merged().context().isEmpty();
-    }
-
-    private boolean dependsOnEmptyFallback() {
-        Round without = round;
-        for (NodeId fallback : emptyFallbacks) {
-            without = without.withState(fallback, ReplicaState.FAILED);
-        }
-        return !emptyFallbacks.isEmpty() && without.progress() != QuorumProgress.MET;
-    }
-
-    /** The reachable primaries that have yet to respond, if fallbacks cannot replace them. */
-    private List<NodeId> awaitedPrimaries() {
-        if (!dependsOnEmptyFallback() && !lacksPrimariesForWrite() && !hasFoundOnlyLoss()) {
-            return List.of();
-        }
-        List<Target> pendingTargets = round.awaitedTargets();
-        return rankedPrimaries.stream()
-                .filter(primary ->
-                        !round.wasContacted(primary)
-                                || pendingTargets.contains(Target.primary(primary)))
-                .filter(shard()::isReachable)
-                .toList();
-    }
-
-    /** Whether the quorum is met, but the merged replies do not cover the client's context. */
-    private boolean isClientContextUncovered() {
-        CausalContext clientContext = request.minContext();
-        return clientContext != null
-                && round.progress() == QuorumProgress.MET
-                && !replies.merged().context().covers(clientContext);
-    }
-
-    /**
-     * A read with a context fails if the replies do not cover it, even if they are all empty: the
-     * write may be in a hint. {@link ClusterContextRead} then finds out whether it was purged
-     * instead.
-     */
-    private QuorumProgress progress() {
-        if (!isClientContextUncovered()) {
-            return round.progress();
-        }
-        return round.isComplete() ? QuorumProgress.IMPOSSIBLE : QuorumProgress.PENDING;
-    }
-
-    private void onQuorumMet() {
-        if (lacksPrimariesForWrite() || hasFoundOnlyLoss()) {
-            fail(Event.QUORUM_IMPOSSIBLE);
-            return;
-        }
-        Siblings merged = replies.merged();
-        QuorumReceipt receipt = round.receipt(shard().self(), shard().epoch());
+    private void writeBackAndRespond() {
+        boolean isComplete =
+                round.progress() == QuorumProgress.MET && round.uncoveredSets().isEmpty();
+        ReadOutcome.Read result =
+                new ReadOutcome.Read(
+                        replies.merged(),
+                        round.receipt(shard().self(), shard().epoch()),
+                        null,
+                        isComplete ? null : round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
         boolean mustBeMonotonic = round.quorum().isStrictMajority() || dependsOnJoiningNode();
-        if (!mustBeMonotonic || onQuorumMissed != null || isStoredOnQuorum(merged)) {
-            respondWithSiblings(merged, receipt);
+        if (!mustBeMonotonic || !purpose.needsQuorum() || isStoredOnQuorum(result.siblings())) {
+            respondUnderLease(result);
             return;
         }
         stage = Stage.WRITING_BACK;
@@ -418,7 +226,7 @@ final class ReadOperation extends Operation<ReadOutcome>
                         remainingNanos(),
                         failure -> {
                             if (failure == null) {
-                                respondWithSiblings(merged, receipt);
+                                respondUnderLease(result);
                             } else {
                                 respond(failure);
                             }
@@ -426,10 +234,10 @@ final class ReadOperation extends Operation<ReadOutcome>
                 .start();
     }
 
-    private void respondWithSiblings(Siblings merged, QuorumReceipt receipt) {
+    private void respondUnderLease(ReadOutcome.Read result) {
         // A range read of a sloppy bucket queries only primaries, but needs no lease either.
         if (request.kind() == Quorum.Kind.SLOPPY || shard().mayServe(quorum.kind())) {
-            respond(new ReadOutcome.Read(merged, receipt));
+            respond(result);
         } else {
             shard().recordEvent(Event.LEASE_MISSING);
             respond(new Failure.NoLease(shard().self()));
@@ -452,40 +260,20 @@ final class ReadOperation extends Operation<ReadOutcome>
                 && (hasSingleRing || merged.context().isEmpty());
     }
 
-    private void fail(Event cause) {
-        if (hasFoundOnlyLoss()) {
-            primariesWithLoss.forEach(node -> recordState(node, ReplicaState.DATA_LOST));
+    private void fail() {
+        if (policy.hasFoundOnlyLoss(replies)) {
+            replies.primariesWithLoss().forEach(node -> recordState(node, ReplicaState.DATA_LOST));
         }
-        if (onQuorumMissed == null) {
-            shard().recordEvent(cause);
-            respond(round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
-        } else {
-            stage = Stage.RESPONDED;
-            endWithoutResult();
-            onQuorumMissed.accept(
-                    replies.merged(), round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
-        }
-    }
-
-    @Override
-    protected void onDeadline() {
-        switch (stage) {
-            case GATHERING -> {
-                round = round.markPendingTimedOut();
-                if (progress() == QuorumProgress.MET) {
-                    onQuorumMet();
-                } else {
-                    fail(Event.REQUEST_TIMED_OUT);
-                }
-            }
-            case WRITING_BACK -> {}
-            case RESPONDED -> endAndRepair();
-        }
+        shard().recordEvent(
+                        patience == Patience.NOTHING
+                                ? Event.REQUEST_TIMED_OUT
+                                : Event.QUORUM_IMPOSSIBLE);
+        respond(round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
     }
 
     private void respond(ReadOutcome outcome) {
         stage = Stage.RESPONDED;
-        if (onQuorumMissed != null && !hasEnded()) {
+        if (!purpose.needsQuorum() && !hasEnded()) {
             endWithoutResult(); // the write repairs the replicas
         }
         listener().accept(outcome);
@@ -508,7 +296,7 @@ final class ReadOperation extends Operation<ReadOutcome>
         shard().activeOperations().stopAwaitingLateReplies(this);
         Siblings merged = replies.merged();
         List<NodeId> stalePrimaries = replies.stalePrimaries(merged);
-        if (round.isJointQuorum()) {
+        if (!quorum.extras().isEmpty()) {
             // Nodes that are primaries only under an earlier N are not repaired.
             stalePrimaries.retainAll(round.primaries().subList(0, round.quorum().n()));
         }
@@ -516,6 +304,79 @@ final class ReadOperation extends Operation<ReadOutcome>
             int replicaCount = Math.max(replies.replicaCount(), round.quorum().n());
             new ReadRepair(shard(), request.key())
                     .start(stalePrimaries, new ReplicatedRecord(merged, replicaCount));
+        }
+    }
+
+    private void scheduleHedge() {
+        NodeId slowest = policy.rankedPrimaries().getFirst();
+        for (NodeId primary : policy.rankedPrimaries()) {
+            if (!round.wasContacted(primary)) {
+                schedule(shard().peers().hedgeDelayNanos(slowest), this::hedge);
+                return;
+            }
+            slowest = primary;
+        }
+    }
+
+    private void hedge() {
+        if (stage == Stage.GATHERING) {
+            shard().recordEvent(Event.READ_HEDGED);
+            tracer().recordAction(shard().self(), "hedge");
+            hedges++;
+            advance();
+            scheduleHedge();
+        }
+    }
+
+    /** Queries other nodes in place of those that have not replied. Late replies still count. */
+    private void onSlowReplies() {
+        if (stage == Stage.GATHERING) {
+            round = round.markPendingTimedOut();
+            pollWhileGathering();
+        }
+    }
+
+    /**
+     * Polls, because the failure detector does not notify this operation when an awaited primary
+     * becomes unreachable.
+     */
+    private void pollWhileGathering() {
+        if (stage == Stage.GATHERING) {
+            schedule(
+                    PeerMonitor.fallbackDelayNanos(request.timeoutNanos()),
+                    this::pollWhileGathering);
+            advance();
+        }
+    }
+
+    private void waitOnlyFor(Patience remaining) {
+        patience = remaining;
+        advance();
+    }
+
+    @Override
+    protected void onDeadline() {
+        switch (stage) {
+            case GATHERING -> {
+                round = round.markPendingTimedOut();
+                waitOnlyFor(Patience.NOTHING);
+            }
+            case WRITING_BACK -> {}
+            case RESPONDED -> endAndRepair();
+        }
+    }
+
+    /**
+     * Restarts the read on the new ring with the remaining timeout, unless it has already
+     * responded.
+     */
+    @Override
+    protected void onRingChanged() {
+        if (stage != Stage.RESPONDED) {
+            shard().recordEvent(Event.REPLANNED);
+            endWithoutResult();
+            GetRequest retry = request.withTimeout(remainingNanos());
+            new ReadOperation(shard(), replica, retry, quorum, purpose, listener()).start();
         }
     }
 }

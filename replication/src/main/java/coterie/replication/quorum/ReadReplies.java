@@ -21,18 +21,19 @@ final class ReadReplies {
     static final int MIN_RECORD_BYTES_FOR_DIGEST = 512;
 
     private final Map<Target, CausalContext> contexts = LinkedHashMap.newLinkedHashMap(3);
+    private final List<NodeId> emptyFallbacks = new ArrayList<>(0);
+    private final List<NodeId> primariesWithLoss = new ArrayList<>(0);
+    private final boolean keepsOnlyMarkers;
     private Siblings merged = Siblings.NONE;
     private int replicaCount;
     private @Nullable ReplicatedRecord firstRecord;
-    private boolean keepsOnlyMarkers;
 
-    /** Reduces each reply to its expiry markers, because an older node sends its whole record. */
-    void keepOnlyMarkers() {
-        keepsOnlyMarkers = true;
-    }
-
-    boolean keepsOnlyMarkers() {
-        return keepsOnlyMarkers;
+    /**
+     * @param keepsOnlyMarkers whether to reduce each reply to its expiry markers, because an older
+     *     node sends its whole record
+     */
+    ReadReplies(boolean keepsOnlyMarkers) {
+        this.keepsOnlyMarkers = keepsOnlyMarkers;
     }
 
     /**
@@ -50,6 +51,19 @@ final class ReadReplies {
         firstRecord = firstRecord == null ? record : firstRecord;
         replicaCount = Math.max(replicaCount, record.replicaCount());
         contexts.put(from, record.siblings().context());
+        if (from.isPrimary() && reply.isLost()) {
+            primariesWithLoss.add(from.node());
+        } else if (!from.isPrimary() && record.siblings().context().isEmpty()) {
+            emptyFallbacks.add(from.node());
+        }
+    }
+
+    List<NodeId> emptyFallbacks() {
+        return emptyFallbacks;
+    }
+
+    List<NodeId> primariesWithLoss() {
+        return primariesWithLoss;
     }
 
     /**

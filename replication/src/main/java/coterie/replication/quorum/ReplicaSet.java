@@ -1,11 +1,14 @@
 package coterie.replication.quorum;
 
+import coterie.replication.api.ExtraQuorum;
+import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
-import coterie.replication.api.ReplicaCount;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The replicas of a key in one ring, and how many of them must respond.
@@ -33,12 +36,26 @@ record ReplicaSet(Quorum quorum, List<NodeId> primaries, List<NodeId> fallbacks)
                 spec.isSloppy() ? list.fallbacks() : List.of());
     }
 
-    /** Requires a majority of the list's first n nodes, or of the whole list if it is shorter. */
-    static ReplicaSet majorityOf(PreferenceList list, int n) {
-        int size = Math.min(n, list.size());
-        return new ReplicaSet(
-                new Quorum(size, ReplicaCount.Symbolic.QUORUM.resolve(size), Quorum.Kind.STRICT),
-                list.all().subList(0, size),
-                List.of());
+    static ReplicaSet of(PreferenceList list, ExtraQuorum extra) {
+        Quorum quorum = extra.resolve(list.size());
+        return new ReplicaSet(quorum, list.all().subList(0, quorum.n()), List.of());
+    }
+
+    /**
+     * Whether the responses of the primaries themselves suffice. If all have responded, they need
+     * not be verified: a write that one has lost is on another, if it still exists.
+     */
+    boolean isCoveredBy(Function<NodeId, @Nullable ReplicaState> states) {
+        int verified = count(states, ReplicaState.OK);
+        return verified >= quorum.required()
+                || verified + count(states, ReplicaState.UNVERIFIED) == quorum.n();
+    }
+
+    int count(Function<NodeId, @Nullable ReplicaState> states, ReplicaState state) {
+        int count = 0;
+        for (NodeId primary : primaries) {
+            count += states.apply(primary) == state ? 1 : 0;
+        }
+        return count;
     }
 }

@@ -1,5 +1,6 @@
 package coterie.replication.quorum;
 
+import coterie.replication.api.ExtraQuorum;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
@@ -32,10 +33,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>With several regions, a write also goes to the replicas outside its replica sets. They are
  * tracked so that they get a hint if they fail, but they never count, and have no fallbacks.
+ *
+ * <p>An {@linkplain ExtraQuorum expected} set has no positions, and no effect on {@link #progress}.
  */
 final class Round {
 
     private final List<ReplicaSet> replicaSets;
+    private final List<ReplicaSet> expectedSets;
     private final List<NodeId> primaries;
     private final List<NodeId> recipients;
     private final ReplicaReport[] reports;
@@ -45,7 +49,12 @@ final class Round {
      *     all of them
      */
     Round(List<ReplicaSet> replicaSets) {
+        this(replicaSets, List.of());
+    }
+
+    private Round(List<ReplicaSet> replicaSets, List<ReplicaSet> expectedSets) {
         this.replicaSets = replicaSets;
+        this.expectedSets = expectedSets;
         this.primaries = union(replicaSets);
         this.recipients = primaries;
         this.reports = new ReplicaReport[0];
@@ -53,6 +62,7 @@ final class Round {
 
     private Round(Round earlier, List<NodeId> recipients, ReplicaReport[] reports) {
         this.replicaSets = earlier.replicaSets;
+        this.expectedSets = earlier.expectedSets;
         this.primaries = earlier.primaries;
         this.recipients = recipients;
         this.reports = reports;
@@ -70,17 +80,18 @@ final class Round {
      * @param lists the key's preference lists, one for each ring that the request uses
      */
     static Round of(List<PreferenceList> lists, QuorumSpec quorum) {
-        if (lists.size() == 1 && quorum.earlierN().isEmpty()) {
+        if (lists.size() == 1 && quorum.extras().isEmpty()) {
             return new Round(List.of(ReplicaSet.of(lists.getFirst(), quorum)));
         }
         List<ReplicaSet> replicaSets = new ArrayList<>(lists.size());
+        List<ReplicaSet> expectedSets = new ArrayList<>(quorum.extras().size());
         for (PreferenceList list : lists) {
             replicaSets.add(ReplicaSet.of(list, quorum));
-            for (int n : quorum.earlierN().values()) {
-                replicaSets.add(ReplicaSet.majorityOf(list, n));
+            for (ExtraQuorum extra : quorum.extras()) {
+                (extra.isRequired() ? replicaSets : expectedSets).add(ReplicaSet.of(list, extra));
             }
         }
-        return new Round(replicaSets);
+        return new Round(replicaSets, expectedSets);
     }
 
     private static List<NodeId> union(List<ReplicaSet> replicaSets) {
@@ -293,12 +304,17 @@ final class Round {
     }
 
     boolean wasContacted(NodeId node) {
+        return stateOf(node) != null;
+    }
+
+    /** The node's own state in whichever role, or null if it was not contacted. */
+    @Nullable ReplicaState stateOf(NodeId node) {
         for (ReplicaReport report : reports) {
             if (report.replica().node().equals(node)) {
-                return true;
+                return report.state();
             }
         }
-        return false;
+        return null;
     }
 
     /**
@@ -416,25 +432,28 @@ final class Round {
         return quorumNotMet(Failure.Outcome.NOTHING_DONE);
     }
 
-    /**
-     * Whether each replica set has its quorum of verified primaries, or a response from all its
-     * primaries.
-     */
-    boolean hasEnoughPrimaries() {
-        for (ReplicaSet set : replicaSets) {
-            int verified = 0;
-            int unverified = 0;
-            for (ReplicaReport report : reports) {
-                if (set.primaries().contains(report.replica().node())) {
-                    verified += report.state() == ReplicaState.OK ? 1 : 0;
-                    unverified += report.state() == ReplicaState.UNVERIFIED ? 1 : 0;
-                }
-            }
-            if (verified < set.quorum().required() && verified + unverified < set.quorum().n()) {
-                return false;
-            }
+    /** The expected sets whose primaries have not responded in sufficient numbers. */
+    List<ReplicaSet> uncoveredSets() {
+        if (expectedSets.isEmpty()) {
+            return expectedSets;
         }
-        return true;
+        List<ReplicaSet> uncovered = new ArrayList<>(expectedSets);
+        uncovered.removeIf(set -> set.isCoveredBy(this::stateOf));
+        return uncovered;
+    }
+
+    /** The primaries of the {@link #uncoveredSets} that have neither responded nor failed. */
+    List<NodeId> expectedNodes() {
+        List<ReplicaSet> uncovered = uncoveredSets();
+        return uncovered.isEmpty()
+                ? List.of()
+                : union(uncovered).stream().filter(this::mayRespond).toList();
+    }
+
+    /** Also true before the node is contacted. */
+    boolean mayRespond(NodeId node) {
+        ReplicaState state = stateOf(node);
+        return state == null || state == ReplicaState.PENDING || state == ReplicaState.TIMEOUT;
     }
 
     /** Whether the request needs a quorum in more than one replica set. */
@@ -442,7 +461,7 @@ final class Round {
         return replicaSets.size() > 1;
     }
 
-    /** The largest N of any replica set. */
+    /** The largest N of any required replica set. */
     int maxReplicaCount() {
         int largestN = 0;
         for (ReplicaSet set : replicaSets) {

@@ -1,8 +1,10 @@
 package coterie.replication.quorum;
 
 import coterie.replication.api.BucketProperties;
+import coterie.replication.api.ExtraQuorum;
 import coterie.replication.api.Failure;
 import coterie.replication.api.KeyWrite;
+import coterie.replication.api.PartialRead;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
@@ -25,7 +27,6 @@ import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
 import java.util.Objects;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,9 @@ final class WriteAttempt {
 
     /** The result of the preceding read, or null if there was none. */
     private @Nullable Siblings readSiblings;
+
+    /** The read that has decided which entries of a map are removed, or null. */
+    private ReadOutcome.@Nullable Read removalRead;
 
     interface Listener {
         /**
@@ -146,14 +150,15 @@ final class WriteAttempt {
         boolean isUnread = readSiblings == null;
         if (update.needsClusterTime() && lacksClusterTime()) {
             listener.onEnded(Failure.NotReady.NO_CLUSTER_TIME);
+        } else if (isUnread && update.hasRemovals() && request.context() == null) {
+            readForRemovals();
         } else if (isUnread
-                && (update.hasRemovals()
-                        || request.context() != null
-                        || quorum.kind() == Quorum.Kind.SESSION)) {
+                && (request.context() != null || quorum.kind() == Quorum.Kind.SESSION)) {
             read();
         } else if (isUnread && update.expiresAtMillis().isPresent()) {
-            Consumer<Siblings> next = markers -> ifStillPrimary(() -> writeMap(update, markers));
-            newMajorityRead(next).startForMarkers(unlessMajorityIsNeeded(next));
+            readMajority(
+                    ReadPurpose.REPLACE_MARKERS,
+                    markers -> ifStillPrimary(() -> writeMap(update, markers)));
         } else {
             writeMap(update, Siblings.NONE);
         }
@@ -210,7 +215,7 @@ final class WriteAttempt {
                 && request.context() != null) {
             read();
         } else {
-            listener.onEnded(outcome);
+            listener.onEnded(removalRead == null ? outcome : removalRead.qualify(outcome));
         }
     }
 
@@ -218,41 +223,56 @@ final class WriteAttempt {
     private void read() {
         coordinator.read(
                 request.precedingRead(request.context(), quorum, remainingNanos()),
-                readQuorum(null),
-                onSuccess(this::restartWith));
+                rules().forPrecedingRead(quorum, rules().defaultR(quorum)),
+                ReadPurpose.RETURN,
+                onSuccess(read -> restartWith(read.siblings())));
+    }
+
+    /** The request's R can lower the quorum. A higher one is only expected, like the overlap. */
+    private void readForRemovals() {
+        ReplicaCount r = request.options().r();
+        ReplicaCount defaultR = rules().defaultR(quorum);
+        QuorumSpec readQuorum =
+                r != null && r.resolve(quorum.n()) > defaultR.resolve(quorum.n())
+                        ? rules().forPrecedingRead(quorum, null)
+                                .with(ExtraQuorum.expected(quorum.n(), r))
+                        : rules().forPrecedingRead(quorum, r);
+        coordinator.read(
+                request.precedingRead(null, quorum, remainingNanos()),
+                readQuorum,
+                ReadPurpose.RETURN,
+                onSuccess(read -> {
+                    removalRead = read;
+                    restartWith(read.siblings());
+                }));
     }
 
     private void catchUp() {
-        newMajorityRead(this::restartWith)
-                .startBeforeWrite(unlessMajorityIsNeeded(this::restartWith));
-    }
-
-    private ReadOperation newMajorityRead(Consumer<Siblings> next) {
-        long timeoutNanos =
-                needsMajority()
-                        ? remainingNanos()
-                        : PeerMonitor.fallbackDelayNanos(remainingNanos());
-        return coordinator.newRead(
-                request.precedingRead(null, quorum, timeoutNanos),
-                readQuorum(ReplicaCount.Symbolic.QUORUM),
-                onSuccess(next));
+        readMajority(ReadPurpose.REPLACE, this::restartWith);
     }
 
     /** A write that needs no majority itself continues with fewer replies. */
-    private BiConsumer<Siblings, Failure> unlessMajorityIsNeeded(Consumer<Siblings> next) {
-        return needsMajority()
-                ? (_, failure) -> listener.onEnded(failure)
-                : (siblings, _) -> next.accept(siblings);
+    private void readMajority(ReadPurpose purpose, Consumer<Siblings> next) {
+        boolean needsMajority = quorum.resolve(rules().memberCount()).isStrictMajority();
+        long timeoutNanos =
+                needsMajority ? remainingNanos() : PeerMonitor.fallbackDelayNanos(remainingNanos());
+        coordinator.read(
+                request.precedingRead(null, quorum, timeoutNanos),
+                rules().forPrecedingRead(quorum, ReplicaCount.Symbolic.QUORUM),
+                purpose,
+                onSuccess(read -> {
+                    if (needsMajority && read.partialRead() == PartialRead.NO_QUORUM) {
+                        listener.onEnded(read.shortfall());
+                    } else {
+                        next.accept(read.siblings());
+                    }
+                }));
     }
 
-    private boolean needsMajority() {
-        return quorum.resolve(memberCount()).isStrictMajority();
-    }
-
-    private Consumer<ReadOutcome> onSuccess(Consumer<Siblings> next) {
+    private Consumer<ReadOutcome> onSuccess(Consumer<ReadOutcome.Read> next) {
         return outcome -> {
             switch (outcome) {
-                case ReadOutcome.Read read -> next.accept(read.siblings());
+                case ReadOutcome.Read read -> next.accept(read);
                 case Failure failure -> listener.onEnded(failure);
             }
         };
@@ -282,12 +302,8 @@ final class WriteAttempt {
                 .prepare(patienceNanos, () -> listener.onEnded(null));
     }
 
-    private QuorumSpec readQuorum(@Nullable ReplicaCount r) {
-        return quorum.forPrecedingRead(r, bucket).coveringEarlierWrites(bucket, memberCount());
-    }
-
-    private int memberCount() {
-        return shard.placement().listSize(quorum.kind());
+    private QuorumRules rules() {
+        return QuorumRules.of(shard, bucket, quorum.kind(), null);
     }
 
     private ReplicatedRecord toRecord(Siblings siblings) {

@@ -61,6 +61,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     private @Nullable Long latestMillis;
 
     private boolean hasResponded;
+    private boolean awaitsExpectedQuorums = true;
     private Environment.@Nullable Timer patienceTimer;
 
     /** Set once the write is withdrawn. The storage writer's thread reads it. */
@@ -223,6 +224,14 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             schedule(PeerMonitor.fallbackDelayNanos(request.timeoutNanos()), this::onSlowReplies);
             addFallbacksForSlowDisks();
         }
+        if (!round.uncoveredSets().isEmpty() && !hasEnded()) {
+            schedule(
+                    PeerMonitor.fallbackDelayNanos(remainingNanos()),
+                    () -> {
+                        awaitsExpectedQuorums = false;
+                        checkQuorum();
+                    });
+        }
     }
 
     /** A primary with a slow disk still gets the write, but the quorum should not depend on it. */
@@ -375,7 +384,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         if (!hasResponded) {
             switch (round.progress()) {
                 case PENDING -> {}
-                case MET -> respond(outcomeAfterQuorum());
+                case MET -> respondAfterExpectedQuorums();
                 case IMPOSSIBLE -> {
                     shard().recordEvent(Event.QUORUM_IMPOSSIBLE);
                     respond(round.quorumNotMet(Failure.Outcome.UNKNOWN));
@@ -383,6 +392,25 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             }
         } else if (round.isComplete()) {
             storeHintsAndEnd();
+        }
+    }
+
+    /**
+     * The replicas of a larger earlier n are contacted only now, because they might have been
+     * needed as fallbacks.
+     */
+    private void respondAfterExpectedQuorums() {
+        boolean isWaiting = false;
+        for (NodeId node : round.expectedNodes()) {
+            if (plan.isResponsive(node)) {
+                isWaiting = awaitsExpectedQuorums;
+                if (!round.wasContacted(node)) {
+                    send(Target.primary(node));
+                }
+            }
+        }
+        if (!isWaiting && !hasResponded) {
+            respond(outcomeAfterQuorum());
         }
     }
 

@@ -48,7 +48,7 @@ record WritePlan(ShardContext shard, PutRequest request, QuorumSpec quorum, Targ
                     round.withRecipients(
                             topology.writeReplicas(
                                     shard.rings().partitionOf(request.key()),
-                                    quorum.maxReplicaCount()));
+                                    quorum.primaryCount()));
         }
         Target local =
                 round.recipients().contains(self.node()) ? Target.primary(self.node()) : self;

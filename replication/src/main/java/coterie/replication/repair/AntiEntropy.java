@@ -209,7 +209,11 @@ public final class AntiEntropy {
      * the last {@code withinMillis}. Starts the missing sessions with responsive peers.
      */
     boolean isVerifiedWithAll(PartitionId partition, long withinMillis) {
-        long now = shard.environment().nanos();
+        return isVerifiedWithAllSince(
+                partition, shard.environment().nanos() - withinMillis * NANOS_PER_MILLI);
+    }
+
+    boolean isVerifiedWithAllSince(PartitionId partition, long nanos) {
         boolean allVerified = true;
         for (NodeId replica : shard.placement().readReplicas(partition).nodes()) {
             PartitionPeer pair = new PartitionPeer(partition, replica);
@@ -219,9 +223,7 @@ public final class AntiEntropy {
             }
             RepairSession.Result lastVerifiedSession = state.lastVerifiedSession;
             boolean isRecent =
-                    lastVerifiedSession != null
-                            && now - lastVerifiedSession.startedAtNanos()
-                                    < withinMillis * NANOS_PER_MILLI;
+                    lastVerifiedSession != null && lastVerifiedSession.startedAtNanos() - nanos > 0;
             if (!isRecent) {
                 allVerified = false;
                 if (shard.isResponsive(replica)) {

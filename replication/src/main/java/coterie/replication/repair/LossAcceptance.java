@@ -44,12 +44,7 @@ public final class LossAcceptance extends Operation<Boolean> {
                 reply -> {
                     hadLoss |= reply.hadLoss();
                     ShardMap shards = new ShardMap(reply.shardCount());
-                    int done = shards.shardOf(remaining.getFirst());
-                    send(
-                            member,
-                            remaining.stream()
-                                    .filter(partition -> shards.shardOf(partition) != done)
-                                    .toList());
+                    send(member, shards.withoutShardOf(remaining.getFirst(), remaining));
                 },
                 _ -> send(member, List.of()));
     }

@@ -1,20 +1,19 @@
 package coterie.replication.repair;
 
+import coterie.replication.api.QuorumChange;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.repair.hint.HintWriter;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.BackgroundBudget;
-import coterie.replication.shard.Environment;
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.transport.message.WriteRequest;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.DeletedRun;
 import coterie.storage.KeyRange;
 import coterie.storage.Merge;
 import coterie.storage.Page;
-import coterie.storage.PendingRepair;
-import coterie.storage.PendingRepairChange;
 import coterie.storage.RangeEntry;
 import coterie.storage.RangeScan;
 import coterie.storage.RecordLookup;
@@ -25,14 +24,13 @@ import coterie.storage.UpdateOutcome;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.Siblings;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Collections;
-import java.util.LinkedHashSet;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -40,172 +38,218 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives a bucket's existing keys more replicas after its n was raised. A record stores its own
- * replica count, so this raises that count, and records pending repairs, which copy the records.
+ * Does a shard's part of each {@link QuorumChange}: it gives all its records of the bucket to the
+ * current replicas. A record stores its own replica count, so a <em>pass</em> first raises that
+ * count if necessary, and then has the partition compared with the other replicas.
  *
- * <p>Progress is not stored. While a bucket remembers a lower n, its records are checked again
- * after a start, a ring change and a late hint. After a crash, {@link OrdinaryLag} stands in for
- * repairs that were not recorded yet.
+ * <p>The first pass begins at once, even with members down. Only a <em>final</em> pass proves
+ * anything: it begins when no further record of the earlier settings can arrive. Progress is not
+ * stored, so a pass begins again after a start or a ring change.
  */
 public final class ReplicaCountRaiser {
 
     private static final int PAGE_RECORDS = 64;
+    private static final long POLL_NANOS = 500_000_000L;
 
     private final ShardContext shard;
+    private final AntiEntropy antiEntropy;
     private final List<PartitionId> partitions;
-    private final JobQueue<Job, Boolean> jobs;
-    private final Set<Job> due = new LinkedHashSet<>();
+    private final JobQueue<Pass, Boolean> jobs;
+    private final Map<String, Pass> passes = new TreeMap<>();
 
-    /** The jobs that have raised records, until their pending repairs are durable. */
-    private final Set<Job> unrecorded = new LinkedHashSet<>();
+    /** Only a comparison that begins later counts. */
+    private final Map<PartitionId, Long> scannedAtNanos = new TreeMap<>();
 
-    private final Set<Job> copying = new LinkedHashSet<>();
-    private Map<String, Raise> raises = new TreeMap<>();
+    private Map<String, Goal> drained = Map.of();
 
-    /** Records with a replica count of at least {@code from} should have {@code to} replicas. */
-    public record Raise(int from, int to) {
+    /** The n that a bucket's records must reach, and the settings that they come from. */
+    public record Goal(int n, QuorumChange change) {
 
-        /** Returns the raises by bucket. */
-        public static SortedMap<String, Raise> allIn(ClusterMetadata metadata) {
-            SortedMap<String, Raise> raises = new TreeMap<>();
+        /**
+         * Returns the goals by bucket. Before cluster version 0.7, where no change ends, only a
+         * raised n has one.
+         */
+        public static NavigableMap<String, Goal> allIn(ClusterMetadata metadata) {
+            NavigableMap<String, Goal> goals = new TreeMap<>();
             metadata.buckets()
-                    .forEach((bucket, properties) -> {
-                        List<Integer> earlier = properties.earlierN().values();
-                        if (!earlier.isEmpty() && earlier.getFirst() < properties.n()) {
-                            raises.put(bucket, new Raise(earlier.getFirst(), properties.n()));
+                    .forEach((name, bucket) -> {
+                        Goal goal = new Goal(bucket.n(), bucket.quorumChange());
+                        if (goal.change.isInProgress()
+                                && (metadata.supports(ClusterVersion.V0_7)
+                                        || goal.lowestN() < goal.n)) {
+                            goals.put(name, goal);
                         }
                     });
-            return raises;
+            return goals;
         }
 
-        private boolean appliesTo(int replicaCount) {
-            return from <= replicaCount && replicaCount < to;
+        /** A record with fewer replicas was written with its own N, and keeps it. */
+        private int lowestN() {
+            return Math.min(n, change.earlierW().firstKey());
+        }
+
+        private boolean raises(int replicaCount) {
+            return lowestN() <= replicaCount && replicaCount < n;
         }
 
         /** It carries no value, so it cannot restore a record that was purged since the scan. */
         private Merge merge() {
-            return new Merge(new ReplicatedRecord(Siblings.NONE, to), false);
+            return new Merge(new ReplicatedRecord(Siblings.NONE, n), false);
         }
     }
 
-    private record Job(String bucket, PartitionId partition, Raise raise) {}
+    private record Plan(String bucket, Goal goal, Epoch epoch, boolean isFinal) {}
 
-    public ReplicaCountRaiser(ShardContext shard, List<PartitionId> partitions) {
-        this.shard = shard;
-        this.partitions = partitions;
-        this.jobs = new JobQueue<>(shard.environment(), 1, this::run, this::onJobEnded);
+    private static final class Pass {
+        final Plan plan;
+        final Deque<PartitionId> unscanned = new ArrayDeque<>();
+        final Set<PartitionId> uncompared = new TreeSet<>();
+
+        Pass(Plan plan) {
+            this.plan = plan;
+        }
+
+        boolean isDone() {
+            return unscanned.isEmpty() && uncompared.isEmpty();
+        }
     }
 
-    /** Checks the buckets whose n has changed. */
-    public void onMetadataChanged() {
-        Map<String, Raise> previous = raises;
-        raises = Raise.allIn(shard.rings().metadata());
-        raises.forEach((bucket, raise) -> {
-            if (!raise.equals(previous.get(bucket))) {
-                check(bucket, raise);
+    public ReplicaCountRaiser(
+            ShardContext shard, AntiEntropy antiEntropy, List<PartitionId> partitions) {
+        this.shard = shard;
+        this.antiEntropy = antiEntropy;
+        this.partitions = partitions;
+        this.jobs =
+                new JobQueue<>(shard.environment(), 1, this::scanNextPartition, this::onScanEnded);
+    }
+
+    /** Sets the goals for which no member has a request or a hint of the earlier settings. */
+    public void onDrained(Map<String, Goal> goals) {
+        drained = goals;
+        reconcile();
+    }
+
+    /** Starts the passes that the current metadata needs. */
+    public void reconcile() {
+        Map<String, Goal> goals = Goal.allIn(shard.rings().metadata());
+        // A pass outlives an operator's order to forget the change, but not another n.
+        passes.values()
+                .removeIf(pass ->
+                        !goals.containsKey(pass.plan.bucket)
+                                && (pass.isDone()
+                                        || shard.rings().bucketProperties(pass.plan.bucket).n()
+                                                != pass.plan.goal.n));
+        goals.forEach((bucket, goal) -> {
+            boolean isFinal =
+                    goal.equals(drained.get(bucket)) && shard.placement().isRebalanceComplete();
+            Plan plan = new Plan(bucket, goal, shard.epoch(), isFinal);
+            Pass previous = passes.get(bucket);
+            if (previous == null || !previous.plan.equals(plan)) {
+                Pass pass = new Pass(plan);
+                partitions.stream()
+                        .filter(partition -> shard.placement().isReplica(partition, shard.self()))
+                        .forEach(pass.unscanned::add);
+                passes.put(bucket, pass);
+                jobs.add(pass);
             }
         });
     }
 
-    /** Checks all raised buckets, because records of an earlier n may have arrived. */
-    public void checkAll() {
-        raises = Raise.allIn(shard.rings().metadata());
-        raises.forEach(this::check);
+    private boolean hasWork(Pass pass) {
+        return pass.equals(passes.get(pass.plan.bucket)) && !pass.unscanned.isEmpty();
     }
 
-    private void check(String bucket, Raise raise) {
-        partitions.stream()
-                .filter(partition -> shard.placement().isReplica(partition, shard.self()))
-                .forEach(partition -> add(new Job(bucket, partition, raise)));
-    }
-
-    /** Must be called after the hint's own update was queued. */
-    public void onHintReceived(WriteRequest.DeliverHint hint) {
-        Key key = hint.key();
-        Raise raise = raises.get(key.bucket());
-        if (raise != null && raise.appliesTo(hint.record().replicaCount())) {
-            Job job = new Job(key.bucket(), shard.rings().partitionOf(key), raise);
-            due.add(job);
-            shard.engine()
-                    .update(
-                            key,
-                            raise.merge(),
-                            _ -> {
-                                unrecorded.add(job);
-                                add(job);
-                            });
+    private void onScanEnded(Pass pass, boolean hasSucceeded) {
+        if (!hasWork(pass)) {
+            return;
+        }
+        if (hasSucceeded) {
+            pass.unscanned.remove();
+            jobs.add(pass);
+        } else {
+            jobs.addAfter(AntiEntropy.RETRY_NANOS, pass);
         }
     }
 
-    private void add(Job job) {
-        due.add(job);
-        jobs.add(job);
-    }
-
-    private void onJobEnded(Job job, boolean isDone) {
-        if (!isDone) {
-            due.add(job);
-            jobs.addAfter(AntiEntropy.RETRY_NANOS, job);
+    /**
+     * Reads only one record if the Merkle trees show that no record of any bucket needs raising.
+     */
+    private void scanNextPartition(Pass pass, Consumer<Boolean> onEnded) {
+        // A shard that is being refilled may still receive records of the earlier n.
+        if (!hasWork(pass)
+                || (pass.plan.isFinal
+                        && !(shard.isRollbackCheckDone() && antiEntropy.isVerified()))) {
+            onEnded.accept(false);
+            return;
         }
-    }
-
-    /** Skips the scan if the Merkle trees show that no record of any bucket has such a count. */
-    private void run(Job job, Consumer<Boolean> onEnded) {
-        due.remove(job);
+        PartitionId partition = pass.unscanned.element();
+        Goal goal = pass.plan.goal;
+        if (goal.lowestN() == goal.n) {
+            scan(pass, null, true, onEnded);
+            return;
+        }
         readRoot(
-                job,
-                job.raise.from,
+                partition,
+                goal.lowestN(),
                 all ->
                         readRoot(
-                                job,
-                                job.raise.to,
-                                raised -> {
-                                    if (all != null && all.equals(raised)) {
-                                        recordRepairs(job, onEnded);
-                                    } else {
-                                        scan(job, null, onEnded);
-                                    }
-                                }));
+                                partition,
+                                goal.n,
+                                raised ->
+                                        scan(
+                                                pass,
+                                                null,
+                                                all != null && all.equals(raised),
+                                                onEnded)));
     }
 
-    private void readRoot(Job job, int minCount, Consumer<@Nullable VersionDigest> listener) {
+    private void readRoot(
+            PartitionId partition, int minCount, Consumer<@Nullable VersionDigest> listener) {
         shard.engine()
                 .readTreeNode(
-                        TreeQuery.root(job.partition, minCount),
+                        TreeQuery.root(partition, minCount),
                         root ->
                                 listener.accept(
                                         root != null && root.trusted() ? root.digest() : null));
     }
 
-    private void scan(Job job, @Nullable Key after, Consumer<Boolean> onEnded) {
-        // A job outlives a forgotten earlier n, but not another change of n.
-        if (shard.rings().bucketProperties(job.bucket).n() != job.raise.to) {
-            recordRepairs(job, onEnded);
+    private void scan(Pass pass, @Nullable Key after, boolean isRaised, Consumer<Boolean> onEnded) {
+        if (!hasWork(pass)) {
+            onEnded.accept(false);
             return;
         }
         byte[] from = after == null ? null : KeyRange.successor(after.bytes());
-        KeyRange keys = new KeyRange(job.bucket, job.partition, new byte[0], from, null, false);
+        KeyRange keys =
+                new KeyRange(
+                        pass.plan.bucket, pass.unscanned.element(), new byte[0], from, null, false);
         long maxBytes = shard.budget().maxScanPageBytes();
         shard.engine()
                 .scan(
-                        new RangeScan.OfRecords(keys, PAGE_RECORDS, maxBytes, DeletedRun.DISABLED),
+                        new RangeScan.OfRecords(
+                                keys, isRaised ? 1 : PAGE_RECORDS, maxBytes, DeletedRun.DISABLED),
                         page -> {
-                            if (page == null || shard.engine().isFull()) {
+                            if (page == null || (!isRaised && shard.engine().isFull())) {
                                 onEnded.accept(false);
+                            } else if (after == null
+                                    && page.entries().isEmpty()
+                                    && page.resumeAfter() == null) {
+                                onEnded.accept(true); // there is nothing to compare
+                            } else if (isRaised) {
+                                requireComparison(pass, onEnded);
                             } else {
-                                raisePage(job, page, onEnded);
+                                raisePage(pass, page, onEnded);
                             }
                         });
     }
 
     private void raisePage(
-            Job job, Page<RangeEntry<RecordLookup>, Key> page, Consumer<Boolean> onEnded) {
+            Pass pass, Page<RangeEntry<RecordLookup>, Key> page, Consumer<Boolean> onEnded) {
         List<Scan.Entry> entries = new ArrayList<>();
         List<Key> keys = new ArrayList<>();
         for (RangeEntry<RecordLookup> entry : page.entries()) {
             if (entry instanceof RangeEntry.Stored(Key key, RecordLookup.Found found)) {
                 entries.add(new Scan.Entry(key, found));
-                if (job.raise.appliesTo(found.record().replicaCount())) {
+                if (pass.plan.goal.raises(found.record().replicaCount())) {
                     keys.add(key);
                 }
             }
@@ -213,14 +257,13 @@ public final class ReplicaCountRaiser {
         Key resume = page.resumeAfter();
         Runnable next =
                 resume == null
-                        ? () -> recordRepairs(job, onEnded)
-                        : () -> scan(job, resume, onEnded);
+                        ? () -> requireComparison(pass, onEnded)
+                        : () -> scan(pass, resume, false, onEnded);
         long bytes = BackgroundBudget.readCostBytes(new Page<>(entries, resume));
         if (keys.isEmpty()) {
             shard.environment().schedule(shard.budget().spend(bytes), next);
             return;
         }
-        unrecorded.add(job);
         List<UpdateOutcome> outcomes = new ArrayList<>();
         UpdateListener listener =
                 outcome -> {
@@ -234,54 +277,49 @@ public final class ReplicaCountRaiser {
                         onEnded.accept(false);
                     }
                 };
-        keys.forEach(key -> shard.engine().update(key, job.raise.merge(), listener));
+        keys.forEach(key -> shard.engine().update(key, pass.plan.goal.merge(), listener));
     }
 
-    private List<PendingRepair> repairsOf(Job job) {
-        return shard.placement().readReplicas(job.partition).nodes(job.raise.to).stream()
-                .filter(peer -> !peer.equals(shard.self()))
-                .map(peer ->
-                        new PendingRepair(job.partition, peer, PendingRepair.Reason.MISSED_HINT))
-                .toList();
+    private void requireComparison(Pass pass, Consumer<Boolean> onEnded) {
+        if (scannedAtNanos.isEmpty()) {
+            shard.environment().schedule(POLL_NANOS, this::pollComparisons);
+        }
+        PartitionId partition = pass.unscanned.element();
+        pass.uncompared.add(partition);
+        scannedAtNanos.put(partition, shard.environment().nanos());
+        onEnded.accept(true);
     }
 
-    private void recordRepairs(Job job, Consumer<Boolean> onEnded) {
-        List<PendingRepair> repairs = new ArrayList<>(repairsOf(job));
-        if (!unrecorded.remove(job) || repairs.isEmpty()) {
-            onEnded.accept(true);
-            return;
+    private void pollComparisons() {
+        Set<PartitionId> compared = new TreeSet<>();
+        scannedAtNanos.forEach((partition, nanos) -> {
+            if (antiEntropy.isVerifiedWithAllSince(partition, nanos)) {
+                compared.add(partition);
+            }
+        });
+        scannedAtNanos.keySet().removeAll(compared);
+        passes.values().forEach(pass -> pass.uncompared.removeAll(compared));
+        if (!scannedAtNanos.isEmpty()) {
+            shard.environment().schedule(POLL_NANOS, this::pollComparisons);
         }
-        // The engine does not report a failed commit.
-        Runnable onTimeout =
-                () -> {
-                    repairs.clear();
-                    unrecorded.add(job);
-                    onEnded.accept(false);
-                };
-        Environment.Timer timer =
-                shard.environment().schedule(HintWriter.RECORD_REPAIR_TIMEOUT_NANOS, onTimeout);
-        for (PendingRepair repair : List.copyOf(repairs)) {
-            shard.engine()
-                    .updatePendingRepairs(
-                            new PendingRepairChange.MarkPending(repair),
-                            () -> {
-                                if (repairs.remove(repair) && repairs.isEmpty()) {
-                                    timer.cancel();
-                                    copying.add(job);
-                                    onEnded.accept(true);
-                                }
-                            });
-        }
+    }
+
+    /** Whether the final pass for this check and epoch is done. */
+    public boolean isCopied(PeerRequest.IsCopied query) {
+        Pass pass = passes.get(query.bucket());
+        return pass != null
+                && pass.isDone()
+                && pass.plan.isFinal
+                && pass.plan.epoch.equals(query.epoch())
+                && pass.plan.goal.change.checkId() == query.checkId();
     }
 
     /** Adds, for each bucket, the partitions whose keys may still lack replicas. */
     public void reportTo(Map<String, Set<Integer>> uncopied) {
-        Set<PendingRepair> pending = shard.engine().pendingRepairs().keySet();
-        copying.removeIf(job -> Collections.disjoint(pending, repairsOf(job)));
-        Stream.of(due, jobs.running(), copying)
-                .flatMap(Collection::stream)
-                .forEach(job ->
-                        uncopied.computeIfAbsent(job.bucket, _ -> new TreeSet<>())
-                                .add(job.partition.value()));
+        passes.forEach((bucket, pass) ->
+                Stream.concat(pass.unscanned.stream(), pass.uncompared.stream())
+                        .forEach(partition ->
+                                uncopied.computeIfAbsent(bucket, _ -> new TreeSet<>())
+                                        .add(partition.value())));
     }
 }

@@ -152,6 +152,12 @@ public final class TombstoneCollector {
                 (previous, reported) -> previous - reported > 0 ? previous : reported);
     }
 
+    /** Whether every member has reported that it holds no hint from this time or before. */
+    public boolean areAllHintsNewerThan(long nanos) {
+        Long oldest = oldestHintCreatedNanos(shard.environment().nanos());
+        return oldest != null && oldest - nanos > 0;
+    }
+
     private void runPass() {
         shard.publishOldestHintAge();
         if (!shard.placement().isRebalanceComplete()) {

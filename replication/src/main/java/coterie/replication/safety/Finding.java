@@ -72,7 +72,9 @@ public sealed interface Finding {
         }
     }
 
-    /** A bucket's n was raised, and its keys have their replicas in only some partitions. */
+    /**
+     * A bucket's n or w is changing, and its replicas have been compared in only some partitions.
+     */
     record Uncopied(String bucket, int donePartitions, int partitions) implements Finding {}
 
     /** A member awaits pending repairs. */

@@ -51,9 +51,9 @@ public final class ReplicaPlacement {
                 : rings.topology().writePreferenceLists(partition, n);
     }
 
-    /** Returns the lists of the quorum's largest N. */
+    /** Returns the lists of the largest N that the quorum requires. */
     public List<PreferenceList> writeLists(Key key, QuorumSpec quorum) {
-        return writeLists(rings.partitionOf(key), quorum.maxReplicaCount(), quorum.kind());
+        return writeLists(rings.partitionOf(key), quorum.primaryCount(), quorum.kind());
     }
 
     /** Returns the number of nodes in a read's list, which limits its N. */

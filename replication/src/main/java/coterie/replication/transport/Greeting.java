@@ -94,6 +94,7 @@ record Greeting(
             case V0_4 -> 0b1_1011;
             case V0_5 -> 0b11_1011;
             case V0_6 -> 0b111_1011;
+            case V0_7 -> 0b1_0111_1011;
         };
     }
 

@@ -82,7 +82,7 @@ class JoinCodecTest {
                                 + "00"
                                 + "00"
                                 + "010203"
-                                + "08");
+                                + "09");
         assertThat(
                         HexFormat.of()
                                 .formatHex(

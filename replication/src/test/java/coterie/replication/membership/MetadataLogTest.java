@@ -41,7 +41,7 @@ class MetadataLogTest {
     }
 
     private static Command setBucket(String bucket, int n) {
-        return new Command.SetBucket(bucket, properties(n));
+        return new Command.SetBucket(bucket, properties(n), true);
     }
 
     private static List<ProposalResult> propose(

@@ -25,7 +25,7 @@ class ReadRepliesTest {
     private static final Siblings OLD = withWrite(Siblings.NONE, 1);
     private static final Siblings NEW = withWrite(OLD, 2);
 
-    private final ReadReplies replies = new ReadReplies();
+    private ReadReplies replies = new ReadReplies(false);
 
     private static Siblings withWrite(Siblings before, long counter) {
         Dot dot = new Dot(new Actor(7, 1), counter);
@@ -64,7 +64,7 @@ class ReadRepliesTest {
 
     @Test
     void wholeRecordOfAnOlderNodeAgreesWithTheMarkersOfANewerOne() {
-        replies.keepOnlyMarkers();
+        replies = new ReadReplies(true);
         add(A, NEW.onlyExpiryMarkers());
         add(B, NEW);
 

@@ -9,10 +9,10 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum.Kind;
+import coterie.replication.api.QuorumChange;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
-import coterie.replication.api.ReplicationFactors;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
@@ -171,12 +171,8 @@ class SessionTest {
     }
 
     @Test
-    void onlySessionWritesReplicateBeyondALoweredN() {
+    void sessionWritesReplicateBeyondALoweredN() {
         configureBucket(1, Conflict.SIBLINGS, false);
-        write(4, putRequest("one", Kind.STRICT));
-        assertThat(read(4, Kind.STRICT)).containsExactly("one");
-        assertThat(cluster.readLocal(preferenceList.get(1), KEY))
-                .isNotInstanceOf(RecordLookup.Found.class);
 
         write(4, putRequest("two", Kind.SESSION).withContext(CausalContext.EMPTY, null));
 
@@ -192,7 +188,7 @@ class SessionTest {
         configureBucket(5, Conflict.SIBLINGS, false);
         configureBucket(2, Conflict.SIBLINGS, false);
         ClusterMetadata metadata = cluster.node("n1").metadata();
-        BucketProperties twoReplicas = metadata.bucket("b").withEarlierN(ReplicationFactors.NONE);
+        BucketProperties twoReplicas = metadata.bucket("b").withQuorumChange(QuorumChange.NONE);
         ClusterMetadata beforeUpgrade =
                 ClusterMetadata.initial(cluster.membership().ring())
                         .apply(new Command.SetBucket("b", twoReplicas))

@@ -9,10 +9,11 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.WriteRequest;
-import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.ReplicatedRecord;
+import coterie.storage.Slot;
+import coterie.storage.StoreHint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -85,7 +86,7 @@ class ReplicaCountRaiserTest {
         switch (obstacle) {
             case NONE -> {}
             case REJECTED_SCAN -> cluster.shard(first).rejectReads(() -> true);
-            case FULL_DISK -> cluster.disk(first).fill(false);
+            case FULL_DISK -> cluster.disk(first).fill(true);
             case FAILED_COMMITS -> cluster.disk(first).failSyncs(1);
             case FULL_PEER -> cluster.disk(replicas.getLast().value()).fill(false);
             case RESTART -> cluster.crash(first);
@@ -94,7 +95,8 @@ class ReplicaCountRaiserTest {
         if (obstacle == Obstacle.RESTART) {
             cluster.start(first);
         } else if (obstacle != Obstacle.NONE) {
-            assertThat(becomesCopied(2_000)).isFalse();
+            assertThat(becomesCopied(obstacle == Obstacle.FAILED_COMMITS ? 1_000 : 10_000))
+                    .isFalse();
         }
         cluster.shard(first).rejectReads(() -> false);
         replicas.forEach(node -> cluster.disk(node.value()).clearFaults());
@@ -103,16 +105,17 @@ class ReplicaCountRaiserTest {
     }
 
     @Test
-    void lateHintOutdatesTheFinishedCheck() {
-        setN(2);
-        assertThat(becomesCopied(1_000)).isTrue();
+    void hintOfTheEarlierNIsAwaitedAndCopied() {
         ReplicatedRecord record = new ReplicatedRecord(ShardFixture.siblingsWithCounter(1), 1);
-        cluster.node(first)
-                .peerListener()
-                .onMessage(
-                        replicas.getLast(),
-                        new WriteRequest.DeliverHint(
-                                0, Epoch.FIRST, KEYS.getFirst(), record, 1_000));
+        cluster.setMessageFilter((_, message) -> !(message instanceof WriteRequest.DeliverHint));
+        cluster.update(
+                replicas.getLast().value(),
+                new Slot.Hint(replicas.getFirst(), KEYS.getFirst()),
+                new StoreHint(record, true));
+        setN(2);
+        assertThat(becomesCopied(10_000)).isFalse();
+
+        cluster.setMessageFilter((_, _) -> true);
 
         assertCopiedAsSoonAsReported(KEYS.subList(0, 1));
     }

@@ -83,6 +83,7 @@ final class TranscriptFormatter {
             case PeerReply.RangePage page -> "RangePage, " + page.rows().size();
             case PeerRequest.Probe _ -> "Probe";
             case PeerRequest.AcceptLoss _ -> "AcceptLoss";
+            case PeerRequest.IsCopied _ -> "IsCopied";
             case ReportRequest report -> "Report " + report.topic();
             case RegisterRequest.AcceptorCall request ->
                     request.request().getClass().getSimpleName() + " " + request.key();
@@ -118,6 +119,7 @@ final class TranscriptFormatter {
                     PeerReply.TraceSteps _,
                     PeerReply.ReportReply _,
                     PeerReply.LossAccepted _,
+                    PeerReply.Copied _,
                     Gossip _ ->
                     message.getClass().getSimpleName();
             case ConsensusMessage consensus -> consensus.message().getClass().getSimpleName();

@@ -1,7 +1,7 @@
 package coterie.replication.membership.metadata;
 
 import coterie.replication.api.BucketProperties;
-import coterie.replication.api.ReplicationFactors;
+import coterie.replication.api.QuorumChange;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
@@ -125,9 +125,7 @@ public record ClusterMetadata(
             case Command.SetBucket set -> set(set);
             case Command.RemoveBucket remove -> removeBucket(remove);
             case Command.PatchBucket patch -> patchBucket(patch);
-            case Command.BeginEmptinessCheck check ->
-                    replaceBucket(
-                            check.bucket(), bucket(check.bucket()).withEmptinessCheck(check.id()));
+            case Command.BeginEmptinessCheck check -> beginCheck(check);
             case Command.ClearEarlierN clear -> clearEarlierN(clear);
             case Command.Dropped dropped ->
                     with(
@@ -269,19 +267,15 @@ public record ClusterMetadata(
         }
         TreeMap<String, BucketProperties> changed = new TreeMap<>(buckets);
         BucketProperties before = bucket(command.bucket());
-        // Until the strong keys' replica count is set, a member may run a release that does not
-        // store earlier values of N.
-        boolean tracksEarlierN = strong.hasReplicaCount() && !command.forgets();
+
         BucketProperties requested = command.properties();
         changed.put(
                 command.bucket(),
                 continueFeedIfPossible(before, command)
-                        .withEarlierN(
-                                tracksEarlierN
-                                        ? before.earlierN().with(before.n())
-                                        : ReplicationFactors.NONE)
-                        .withEmptinessCheck(
-                                requested.n() == before.n() ? before.emptinessCheckId() : 0));
+                        .withQuorumChange(
+                                command.forgets()
+                                        ? QuorumChange.NONE
+                                        : quorumChange(before, requested)));
         ClusterVersion next = requested.hasTtlOrFeed() ? version.max(ClusterVersion.V0_3) : version;
         if (requested.overwrite()) {
             next = next.max(ClusterVersion.V0_5);
@@ -290,6 +284,21 @@ public record ClusterMetadata(
                 new ClusterMetadata(
                         membership, addresses, changed, id, strong, credentials, lease, next),
                 null);
+    }
+
+    /** Below version 0.7, the result must be the one that older releases compute. */
+    private QuorumChange quorumChange(BucketProperties before, BucketProperties after) {
+        if (supports(ClusterVersion.V0_7)) {
+            return QuorumChange.between(before, after);
+        }
+        // Until the strong keys' replica count is set, a member may run a release that does not
+        // store earlier values of N.
+        return strong.hasReplicaCount()
+                ? QuorumChange.ofEarlierN(
+                        before.earlierN().with(before.n()),
+                        after,
+                        after.n() == before.n() ? before.quorumChange().checkId() : 0)
+                : QuorumChange.NONE;
     }
 
     private CommandResult patchBucket(Command.PatchBucket patch) {
@@ -305,18 +314,30 @@ public record ClusterMetadata(
                         patch.bucket(), patched, values.forgets(), values.atMillis()));
     }
 
+    /** From version 0.7, concurrent proofs share the first id instead of cancelling each other. */
+    private CommandResult beginCheck(Command.BeginEmptinessCheck check) {
+        QuorumChange change = bucket(check.bucket()).quorumChange();
+        return change.checkId() != 0 && supports(ClusterVersion.V0_7)
+                ? unchanged()
+                : withQuorumChange(check.bucket(), change.withCheck(check.id()));
+    }
+
     private CommandResult clearEarlierN(Command.ClearEarlierN clear) {
-        BucketProperties current = bucket(clear.bucket());
-        return current.emptinessCheckId() == clear.checkId()
+        return bucket(clear.bucket()).quorumChange().checkId() == clear.checkId()
                         && clear.at().equals(membership.epoch())
                         && membership.pendingChange() == null
-                ? replaceBucket(clear.bucket(), current.withEarlierN(ReplicationFactors.NONE))
+                ? withQuorumChange(clear.bucket(), QuorumChange.NONE)
                 : unchanged();
     }
 
-    private CommandResult replaceBucket(String name, BucketProperties properties) {
+    private CommandResult withQuorumChange(String name, QuorumChange change) {
         TreeMap<String, BucketProperties> changed = new TreeMap<>(buckets);
-        changed.replace(name, properties);
+        changed.computeIfPresent(
+                name,
+                (_, bucket) ->
+                        bucket.quorumChange().removesBucket() && !change.isInProgress()
+                                ? null
+                                : bucket.withQuorumChange(change));
         return new CommandResult(
                 new ClusterMetadata(
                         membership, addresses, changed, id, strong, credentials, lease, version),
@@ -360,6 +381,11 @@ public record ClusterMetadata(
                                 .state()
                                 .buckets());
         remainingBuckets.remove(remove.bucket(), BucketProperties.DEFAULT);
+        if (supports(ClusterVersion.V0_7)) {
+            remainingBuckets.computeIfPresent(
+                    remove.bucket(),
+                    (_, bucket) -> bucket.withQuorumChange(bucket.quorumChange().removingBucket()));
+        }
         return new CommandResult(
                 new ClusterMetadata(
                                 membership,

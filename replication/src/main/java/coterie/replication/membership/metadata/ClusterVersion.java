@@ -26,10 +26,13 @@ public enum ClusterVersion {
     V0_5(7, 6),
 
     /** Adds {@link Command.BeginEpoch}. */
-    V0_6(8, 7);
+    V0_6(8, 7),
+
+    /** Adds changes of n and w that end by themselves. */
+    V0_7(9, 8);
 
     /** The version of this build. */
-    public static final ClusterVersion LATEST = V0_6;
+    public static final ClusterVersion LATEST = V0_7;
 
     private final int metadataFormat;
     private final int directoryFormat;

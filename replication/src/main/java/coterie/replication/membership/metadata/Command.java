@@ -133,8 +133,8 @@ public sealed interface Command {
     }
 
     /**
-     * Removes a bucket's properties. If it has had another n, it keeps an entry with the defaults,
-     * because strict reads must still find what was written with that n.
+     * Removes a bucket's properties. If that changes n or raises w, it keeps an entry with the
+     * defaults until the change ends.
      *
      * @param forgets whether the earlier values of n are removed too
      */
@@ -152,16 +152,16 @@ public sealed interface Command {
     }
 
     /**
-     * Records that a node is about to check that a bucket is empty. It requires {@link
-     * ClusterVersion#V0_5}.
+     * Begins a proof that a bucket's change of n or w may end: either the bucket is empty, or its
+     * replicas have been compared. It requires {@link ClusterVersion#V0_5}.
      *
      * @param id random, and not 0
      */
     record BeginEmptinessCheck(String bucket, long id) implements OnBucket {}
 
     /**
-     * Clears the earlier values of n of a bucket that was found empty. It does nothing if n or the
-     * ring has changed since the check began, because the check may then have missed keys.
+     * Ends a bucket's change of n or w. It does nothing if those or the ring have changed since the
+     * proof began, because the proof may then have missed keys.
      */
     record ClearEarlierN(String bucket, long checkId, Epoch at) implements OnBucket {}
 

@@ -1,9 +1,6 @@
 package coterie.replication.membership.metadata;
 
 import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.ReplicaCount;
-import coterie.replication.api.ReplicationFactors;
 import coterie.ring.ClusterId;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -39,22 +36,25 @@ public final class MetadataCodec {
      * Adds the earlier values of n to each bucket, and the strong key metadata after the cluster
      * id. An absent id is encoded as an empty string.
      */
-    private static final int STATE_FORMAT_WITH_STRONG_KEYS = 3;
+    static final int STATE_FORMAT_WITH_STRONG_KEYS = 3;
 
     /** Adds the credentials. */
     private static final int STATE_FORMAT_WITH_CREDENTIALS = 4;
 
     /** Adds the lease, more bucket properties, and ring changes of several members. */
-    private static final int STATE_FORMAT_WITH_LEASE = 5;
+    static final int STATE_FORMAT_WITH_LEASE = 5;
 
     /** Adds the time of the oldest valid cursor to each bucket that has a change feed. */
-    private static final int STATE_FORMAT_WITH_OLDEST_CURSOR = 6;
+    static final int STATE_FORMAT_WITH_OLDEST_CURSOR = 6;
 
     /** Adds the id of the emptiness check to each bucket that has an earlier n. */
-    private static final int STATE_FORMAT_WITH_EMPTINESS_CHECK = 7;
+    static final int STATE_FORMAT_WITH_EMPTINESS_CHECK = 7;
 
     /** The same format adds the fencing floor after the strong key metadata. */
     private static final int STATE_FORMAT_WITH_FENCING_FLOOR = 7;
+
+    /** Adds the earlier values of w to each bucket. */
+    static final int STATE_FORMAT_WITH_EARLIER_W = 9;
 
     public static final int COMMAND_FORMAT = 1;
 
@@ -85,18 +85,6 @@ public final class MetadataCodec {
     private static final int CLEAR_EARLIER_N = 25;
     private static final int RAISE_FENCING_FLOOR = 26;
     private static final int BEGIN_EPOCH = 27;
-
-    /**
-     * A symbolic replica count, such as "quorum", is encoded as {@link #FIRST_SYMBOLIC_COUNT} plus
-     * its ordinal.
-     */
-    private static final List<ReplicaCount.Symbolic> SYMBOLIC_COUNTS =
-            List.of(ReplicaCount.Symbolic.values());
-
-    private static final int FIRST_SYMBOLIC_COUNT = 128;
-
-    /** A bit in the byte of a bucket's conflict mode. It requires {@link ClusterVersion#V0_5}. */
-    private static final int OVERWRITE_FLAG = 128;
 
     private MetadataCodec() {}
 
@@ -132,20 +120,7 @@ public final class MetadataCodec {
         state.buckets()
                 .forEach((bucket, properties) -> {
                     out.text(bucket);
-                    put(out, properties);
-                    if (format >= STATE_FORMAT_WITH_STRONG_KEYS) {
-                        out.u16(properties.earlierN().bits());
-                    }
-                    if (format >= STATE_FORMAT_WITH_LEASE) {
-                        putTtlAndFeed(out, properties);
-                    }
-                    if (format >= STATE_FORMAT_WITH_OLDEST_CURSOR && properties.feedId() != 0) {
-                        out.varint(properties.oldestCursorMillis());
-                    }
-                    if (format >= STATE_FORMAT_WITH_EMPTINESS_CHECK
-                            && !properties.earlierN().isEmpty()) {
-                        out.u64(properties.emptinessCheckId());
-                    }
+                    BucketCodec.putWithState(out, properties, format);
                 });
         if (format >= STATE_FORMAT_WITH_ID) {
             ClusterId id = state.id();
@@ -219,22 +194,7 @@ public final class MetadataCodec {
             throws MalformedException {
         SortedMap<String, BucketProperties> buckets = new TreeMap<>();
         for (int remaining = in.count(2); remaining > 0; remaining--) {
-            String name = readBucketName(in);
-            BucketProperties properties =
-                    readProperties(in)
-                            .withEarlierN(
-                                    new ReplicationFactors(
-                                            format < STATE_FORMAT_WITH_STRONG_KEYS ? 0 : in.u16()));
-            if (format >= STATE_FORMAT_WITH_LEASE) {
-                properties = readTtlAndFeed(in, properties);
-            }
-            if (format >= STATE_FORMAT_WITH_OLDEST_CURSOR && properties.feedId() != 0) {
-                properties = properties.withOldestCursor(in.varint());
-            }
-            if (format >= STATE_FORMAT_WITH_EMPTINESS_CHECK && !properties.earlierN().isEmpty()) {
-                properties = properties.withEmptinessCheck(in.u64());
-            }
-            buckets.put(name, properties);
+            buckets.put(readBucketName(in), BucketCodec.readWithState(in, format));
         }
         return buckets;
     }
@@ -356,7 +316,7 @@ public final class MetadataCodec {
             case SET_BUCKET, SET_BUCKET_CLEARING_EARLIER_N ->
                     new Command.SetBucket(
                             readBucketName(in),
-                            readProperties(in),
+                            BucketCodec.readProperties(in),
                             kind == SET_BUCKET_CLEARING_EARLIER_N);
             case SET_BUCKET_EXTENDED, SET_BUCKET_WITH_TIME ->
                     readExtendedSetBucket(in, kind == SET_BUCKET_WITH_TIME);
@@ -431,6 +391,7 @@ public final class MetadataCodec {
             }
             case Command.PatchBucket patch -> {
                 out.u8(PATCH_BUCKET);
+                // All eight bits are in use. A ninth property fails here, and needs a new command.
                 out.u8(patch.names().stream().mapToInt(name -> 1 << name.ordinal()).sum());
                 putFields(out, patch.values(), true, true);
             }
@@ -459,7 +420,7 @@ public final class MetadataCodec {
             throws MalformedException {
         return new Command.SetBucket(
                 readBucketName(in),
-                readTtlAndFeed(in, readProperties(in)),
+                BucketCodec.readTtlAndFeed(in, BucketCodec.readProperties(in)),
                 in.u8() != 0,
                 hasTime ? in.u64() : 0);
     }
@@ -478,32 +439,14 @@ public final class MetadataCodec {
     private static void putFields(
             Output out, Command.SetBucket set, boolean isExtended, boolean hasTime) {
         out.text(set.bucket());
-        put(out, set.properties());
+        BucketCodec.put(out, set.properties());
         if (isExtended) {
-            putTtlAndFeed(out, set.properties());
+            BucketCodec.putTtlAndFeed(out, set.properties());
             out.u8(set.forgets() ? 1 : 0);
         }
         if (hasTime) {
             out.u64(set.atMillis());
         }
-    }
-
-    /** Writes the properties that were added after release 0.2.0. */
-    private static void putTtlAndFeed(Output out, BucketProperties properties) {
-        out.varint(properties.ttlMillis());
-        out.varint(properties.changesMillis());
-        if (properties.changesMillis() != 0) {
-            out.u64(properties.feedId());
-        }
-    }
-
-    private static BucketProperties readTtlAndFeed(Input in, BucketProperties properties)
-            throws MalformedException {
-        long ttlMillis = in.varint();
-        long changesMillis = in.varint();
-        return properties
-                .withTtl(ttlMillis)
-                .withFeed(changesMillis, changesMillis == 0 ? 0 : in.u64());
     }
 
     private static void put(Output out, Command.SetLease set) {
@@ -567,41 +510,6 @@ public final class MetadataCodec {
             throw new MalformedException("'" + bucket + "' is not a valid bucket name");
         }
         return bucket;
-    }
-
-    private static void put(Output out, BucketProperties properties) {
-        out.u8(properties.n());
-        put(out, properties.r());
-        put(out, properties.w());
-        out.u8(properties.kind().ordinal());
-        out.u8(properties.conflict().ordinal() | (properties.overwrite() ? OVERWRITE_FLAG : 0));
-    }
-
-    private static BucketProperties readProperties(Input in) throws MalformedException {
-        int n = in.u8();
-        ReplicaCount r = readReplicaCount(in);
-        ReplicaCount w = readReplicaCount(in);
-        Quorum.Kind kind = byOrdinal(List.of(Quorum.Kind.values()), in.u8());
-        int mode = in.u8();
-        BucketProperties.Conflict conflict =
-                byOrdinal(List.of(BucketProperties.Conflict.values()), mode & ~OVERWRITE_FLAG);
-        return new BucketProperties(n, r, w, kind, conflict)
-                .withOverwrite((mode & OVERWRITE_FLAG) != 0);
-    }
-
-    private static void put(Output out, ReplicaCount count) {
-        switch (count) {
-            case ReplicaCount.Exactly exactly -> out.u8(exactly.value());
-            case ReplicaCount.Symbolic symbolic ->
-                    out.u8(FIRST_SYMBOLIC_COUNT + symbolic.ordinal());
-        }
-    }
-
-    private static ReplicaCount readReplicaCount(Input in) throws MalformedException {
-        int value = in.u8();
-        return value < FIRST_SYMBOLIC_COUNT
-                ? new ReplicaCount.Exactly(value)
-                : byOrdinal(SYMBOLIC_COUNTS, value - FIRST_SYMBOLIC_COUNT);
     }
 
     static <T> T byOrdinal(List<T> values, int index) throws MalformedException {

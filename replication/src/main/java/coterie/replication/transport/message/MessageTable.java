@@ -71,6 +71,7 @@ final class MessageTable {
                     row(0x16, RepairRequest.FindMissing.class, RepairRequest.FindMissing::decode),
                     row(0x18, RepairRequest.FoldTotals.class, RepairRequest.FoldTotals::decode),
                     row(0x1C, RepairRequest.Segments.class, RepairRequest.Segments::decode),
+                    row(0x1D, PeerRequest.IsCopied.class, PeerRequest.IsCopied::decode),
                     row(0x1E, PeerRequest.AcceptLoss.class, PeerRequest.AcceptLoss::decode),
                     row(0x1F, RepairRequest.IsWhole.class, RepairRequest.IsWhole::decode),
                     row(0x20, AcceptorCall.class, AcceptorCall::decode),
@@ -104,6 +105,7 @@ final class MessageTable {
                     row(0x96, RepairReply.Missing.class, RepairReply.Missing::decode),
                     row(0x98, RepairReply.Totals.class, RepairReply.Totals::decode),
                     row(0x99, RepairReply.SegmentDigests.class, RepairReply.SegmentDigests::decode),
+                    row(0x9D, PeerReply.Copied.class, PeerReply.Copied::decode),
                     row(0x9E, PeerReply.LossAccepted.class, PeerReply.LossAccepted::decode),
                     row(
                             0xA0,

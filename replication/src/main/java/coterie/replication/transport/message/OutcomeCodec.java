@@ -1,6 +1,7 @@
 package coterie.replication.transport.message;
 
 import coterie.replication.api.Failure;
+import coterie.replication.api.PartialRead;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.WriteOutcome;
 import coterie.ring.Epoch;
@@ -48,6 +49,8 @@ final class OutcomeCodec {
     private static final List<Failure.Outcome> OUTCOMES = List.of(Failure.Outcome.values());
     private static final List<Failure.ReplicaState> STATES = List.of(Failure.ReplicaState.values());
 
+    private static final List<PartialRead> PARTIAL_READS = List.of(PartialRead.values());
+
     private OutcomeCodec() {}
 
     static void encode(WriteOutcome outcome, Output out) {
@@ -61,6 +64,9 @@ final class OutcomeCodec {
                 VersionCodec.encode(out, written.context());
                 encode(written.receipt(), out);
                 out.varint(written.siblingCount());
+                if (written.partialRead() != null) {
+                    out.u8(1 + written.partialRead().ordinal());
+                }
             }
             case WriteOutcome.NotTouched _ ->
                     throw new IllegalArgumentException("a touch is forwarded only after its read");
@@ -184,7 +190,13 @@ final class OutcomeCodec {
         CausalContext context = VersionCodec.decodeContext(in);
         QuorumReceipt receipt = readReceipt(in);
         int siblingCount = in.remaining() == 0 ? 0 : Math.clamp(in.varint(), 0, Integer.MAX_VALUE);
-        return new WriteOutcome.Written(context, receipt, latestMillis, siblingCount, null);
+        int partial = in.remaining() == 0 ? 0 : Math.min(in.u8(), PARTIAL_READS.size());
+        return new WriteOutcome.Written(
+                context,
+                receipt,
+                latestMillis,
+                siblingCount,
+                partial == 0 ? null : PARTIAL_READS.get(partial - 1));
     }
 
     private static QuorumReceipt readReceipt(Input in) throws MalformedException {

@@ -34,6 +34,7 @@ public sealed interface PeerReply extends Message
                 PeerReply.Ack,
                 PeerReply.ReportReply,
                 PeerReply.LossAccepted,
+                PeerReply.Copied,
                 PeerReply.Refused,
                 PeerReply.ChangePage,
                 PeerReply.StampsReply,
@@ -458,6 +459,19 @@ public sealed interface PeerReply extends Message
 
         static LossAccepted decode(long id, Epoch epoch, Input in) throws MalformedException {
             return new LossAccepted(id, epoch, in.u8() + 1, (in.u8() & 1) != 0);
+        }
+    }
+
+    /** The reply to {@link PeerRequest.IsCopied}. */
+    record Copied(long id, Epoch epoch, int shardCount, boolean isCopied) implements PeerReply {
+        @Override
+        public void encode(Output out) {
+            out.u8(shardCount - 1);
+            out.u8(isCopied ? 1 : 0);
+        }
+
+        static Copied decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new Copied(id, epoch, in.u8() + 1, (in.u8() & 1) != 0);
         }
     }
 }

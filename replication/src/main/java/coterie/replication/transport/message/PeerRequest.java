@@ -25,6 +25,7 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
                 PeerRequest.Probe,
                 PeerRequest.ReportRequest,
                 PeerRequest.AcceptLoss,
+                PeerRequest.IsCopied,
                 FeedPeerRequest,
                 PeerRequest.ReadRange,
                 RegisterRequest,
@@ -351,6 +352,35 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
 
         static AcceptLoss decode(long id, Epoch epoch, Input in) throws MalformedException {
             return new AcceptLoss(id, epoch, MessageFields.readPartition(in));
+        }
+    }
+
+    /**
+     * Asks whether a shard has done its part of a bucket's change of n or w, in this epoch.
+     *
+     * @param partition any partition of the shard
+     */
+    record IsCopied(long id, Epoch epoch, PartitionId partition, String bucket, long checkId)
+            implements PeerRequest<PeerReply.Copied> {
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partition;
+        }
+
+        @Override
+        public Class<PeerReply.Copied> replyType() {
+            return PeerReply.Copied.class;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u16(partition.value());
+            out.text(bucket);
+            out.u64(checkId);
+        }
+
+        static IsCopied decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new IsCopied(id, epoch, MessageFields.readPartition(in), in.text(), in.u64());
         }
     }
 }

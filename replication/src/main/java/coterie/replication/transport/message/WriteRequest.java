@@ -1,5 +1,6 @@
 package coterie.replication.transport.message;
 
+import coterie.replication.api.ExtraQuorum;
 import coterie.replication.api.KeyWrite;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
@@ -21,6 +22,7 @@ import coterie.storage.version.MapPatch;
 import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Value;
 import java.util.BitSet;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A peer request that stores a record under an ordinary key. */
@@ -288,10 +290,25 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                 out.u64(latestMillis);
             }
             if (quorum.kind() == Quorum.Kind.SESSION) {
-                out.u16(quorum.earlierN().bits());
+                out.u16(quorum.extras().stream().mapToInt(extra -> 1 << extra.n()).sum());
             }
             if (refuseAfterMillis > 0) {
                 out.u16(refuseAfterMillis);
+            }
+            List<ExtraQuorum> extras =
+                    quorum.kind() == Quorum.Kind.SESSION ? List.of() : quorum.extras();
+            ReplicaCount r = options.r();
+            if (!extras.isEmpty() || r != null) {
+                out.u8(extras.size());
+                for (ExtraQuorum extra : extras) {
+                    out.u8(extra.n());
+                    MessageFields.putQuorumSize(out, extra.count());
+                    out.u8(extra.isRequired() ? 1 : 0);
+                }
+                out.u8(r == null ? 0 : 1);
+                if (r != null) {
+                    MessageFields.putQuorumSize(out, r);
+                }
             }
         }
 
@@ -311,11 +328,22 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             QuorumSpec quorum =
                     (flags & SESSION) == 0
                             ? new QuorumSpec(n, count, kind)
-                            : new QuorumSpec(
-                                    n,
-                                    count,
-                                    Quorum.Kind.SESSION,
-                                    new ReplicationFactors(in.u16()));
+                            : new QuorumSpec(n, count, Quorum.Kind.SESSION)
+                                    .withMajoritiesOf(new ReplicationFactors(in.u16()));
+            int refuseAfterMillis = (flags & MAY_REFUSE) != 0 ? in.u16() : 0;
+            ReplicaCount r = null;
+            if (in.remaining() > 0) {
+                for (int remaining = in.u8(); remaining > 0; remaining--) {
+                    int earlierN = MessageFields.readReplicaCount(in);
+                    quorum =
+                            quorum.with(
+                                    ExtraQuorum.expected(
+                                                    earlierN,
+                                                    MessageFields.readQuorumSize(in, earlierN))
+                                            .requiredIf(in.u8() != 0));
+                }
+                r = in.u8() == 0 ? null : MessageFields.readQuorumSize(in, n);
+            }
             return new ForwardWrite(
                     id,
                     epoch,
@@ -326,8 +354,8 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                     quorum,
                     timeoutMillis,
                     (flags & TRACED) != 0,
-                    WriteOptions.DEFAULT.withOverwrite((flags & OVERWRITES) != 0),
-                    (flags & MAY_REFUSE) != 0 ? in.u16() : 0);
+                    new WriteOptions(n, count, kind, r, (flags & OVERWRITES) != 0),
+                    refuseAfterMillis);
         }
     }
 }

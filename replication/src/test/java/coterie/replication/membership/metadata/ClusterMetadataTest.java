@@ -278,8 +278,8 @@ class ClusterMetadataTest {
     @Test
     void newerFormatsAreRejected() {
         assertThatExceptionOfType(MalformedException.class)
-                .isThrownBy(() -> MetadataCodec.decodeState(new byte[] {9}))
-                .withMessageContaining("format 9");
+                .isThrownBy(() -> MetadataCodec.decodeState(new byte[] {10}))
+                .withMessageContaining("format 10");
         assertThatExceptionOfType(MalformedException.class)
                 .isThrownBy(() -> MetadataCodec.decodeCommand(new byte[] {1, 99}))
                 .withMessageContaining("99");

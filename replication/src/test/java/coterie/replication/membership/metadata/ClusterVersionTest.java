@@ -35,11 +35,13 @@ class ClusterVersionTest {
                 apply(version04, new Command.Upgrade(ClusterVersion.V0_5, Epoch.FIRST));
         ClusterMetadata version06 =
                 apply(version05, new Command.Upgrade(ClusterVersion.V0_6, Epoch.FIRST));
+        ClusterMetadata version07 =
+                apply(version06, new Command.Upgrade(ClusterVersion.V0_7, Epoch.FIRST));
 
         List<ClusterMetadata> states =
-                List.of(INITIAL, version02, version03, version04, version05, version06);
+                List.of(INITIAL, version02, version03, version04, version05, version06, version07);
         assertThat(states).map(ClusterMetadata::version).containsExactly(ClusterVersion.values());
-        assertThat(states).map(MetadataCodec::formatOf).containsExactly(1, 3, 5, 6, 7, 8);
+        assertThat(states).map(MetadataCodec::formatOf).containsExactly(1, 3, 5, 6, 7, 8, 9);
     }
 
     @Test

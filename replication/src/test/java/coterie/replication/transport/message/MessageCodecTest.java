@@ -172,10 +172,15 @@ class MessageCodecTest {
                             continue; // this prefix is a complete message of version 0.2.0
                         }
                         byte[] truncated = Arrays.copyOf(bytes, length);
-                        if (message instanceof PeerReply.ForwardReply(_, _, WriteOutcome.Written _)
-                                && length == bytes.length - 1) {
-                            // Version 0.4.0 sends no sibling count.
-                            assertThat(decodeKnown(truncated)).isEqualTo(message);
+                        boolean endsWhereAnOlderReleaseDoes =
+                                switch (message) {
+                                    case PeerReply.ForwardReply(_, _, WriteOutcome.Written _) ->
+                                            length >= bytes.length - 2;
+                                    case WriteRequest.ForwardWrite _ -> length == bytes.length - 3;
+                                    default -> false;
+                                };
+                        if (endsWhereAnOlderReleaseDoes) {
+                            assertThat(encode(decodeKnown(truncated))).startsWith(truncated);
                             continue;
                         }
                         assertThatThrownBy(() -> decode(truncated))

@@ -5,6 +5,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.KeyWrite;
+import coterie.replication.api.PartialRead;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.QuorumSpec;
@@ -201,7 +202,12 @@ final class MessageExamples {
                             quorumSpec(replicaCount, random),
                             timeoutMillis,
                             random.nextBoolean(),
-                            WriteOptions.DEFAULT.withOverwrite(random.nextBoolean()),
+                            new WriteOptions(
+                                    null,
+                                    null,
+                                    null,
+                                    quorumSize(replicaCount, random),
+                                    random.nextBoolean()),
                             0);
             default ->
                     new PeerRequest.ListKeys(
@@ -305,13 +311,15 @@ final class MessageExamples {
             case 8 -> new Failure.UnknownMember(NODES.generate(random));
             default ->
                     new WriteOutcome.Written(
-                            CONTEXTS.generate(random),
-                            new QuorumReceipt(
-                                    Gen.lists(MessageExamples::target, 0, 9).generate(random),
-                                    number,
-                                    NODES.generate(random),
-                                    new Epoch(1 + random.nextInt(9))),
-                            random.nextBoolean() ? random.nextLong() : null);
+                                    CONTEXTS.generate(random),
+                                    new QuorumReceipt(
+                                            Gen.lists(MessageExamples::target, 0, 9)
+                                                    .generate(random),
+                                            number,
+                                            NODES.generate(random),
+                                            new Epoch(1 + random.nextInt(9))),
+                                    random.nextBoolean() ? random.nextLong() : null)
+                            .asPartial(Gen.oneOf(List.of(PartialRead.values())).generate(random));
         };
     }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.consensus.LogSlot;
+import coterie.replication.api.ExtraQuorum;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.Outcome;
 import coterie.replication.api.Failure.ReplicaReport;
@@ -573,5 +574,23 @@ class MessageLayoutTest {
                         WriteOptions.DEFAULT,
                         0),
                 "03" + HEADER + KEY_BYTES + "000302" + "000007d0" + "01" + contentType + content);
+    }
+
+    @Test
+    void changesOfN() throws MalformedException {
+        QuorumSpec joint =
+                new QuorumSpec(3, new ReplicaCount.Exactly(2), Quorum.Kind.STRICT)
+                        .with(ExtraQuorum.expected(1, new ReplicaCount.Exactly(1)))
+                        .with(
+                                ExtraQuorum.expected(5, new ReplicaCount.Exactly(4))
+                                        .requiredIf(true));
+        assertLayout(
+                new WriteRequest.ForwardWrite(
+                        ID, EPOCH, KEY, null, Tombstone.TOMBSTONE, joint, 2_000),
+                "03" + HEADER + KEY_BYTES + "000302000007d000" + "02" + "010100" + "050401" + "00");
+        assertLayout(
+                new PeerRequest.IsCopied(ID, EPOCH, PartitionId.of(63), "b", 7),
+                "1d" + HEADER + "003f" + "0162" + "0000000000000007");
+        assertLayout(new PeerReply.Copied(ID, EPOCH, 3, true), "9d" + HEADER + "0201");
     }
 }

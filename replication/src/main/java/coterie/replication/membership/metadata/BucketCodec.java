@@ -1,0 +1,132 @@
+package coterie.replication.membership.metadata;
+
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.QuorumChange;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.ReplicationFactors;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Encodes and decodes a bucket's properties for {@link MetadataCodec}. */
+@SuppressWarnings("EnumOrdinal") // the encoded enums are append-only
+final class BucketCodec {
+
+    /**
+     * A symbolic replica count, such as "quorum", is encoded as {@link #FIRST_SYMBOLIC_COUNT} plus
+     * its ordinal.
+     */
+    private static final List<ReplicaCount.Symbolic> SYMBOLIC_COUNTS =
+            List.of(ReplicaCount.Symbolic.values());
+
+    private static final int FIRST_SYMBOLIC_COUNT = 128;
+
+    /** A bit in the byte of a bucket's conflict mode. It requires {@link ClusterVersion#V0_5}. */
+    private static final int OVERWRITE_FLAG = 128;
+
+    private BucketCodec() {}
+
+    static void putWithState(Output out, BucketProperties bucket, int format) {
+        QuorumChange change = bucket.quorumChange();
+        put(out, bucket);
+        if (format >= MetadataCodec.STATE_FORMAT_WITH_STRONG_KEYS) {
+            out.u16(change.earlierW().keySet().stream().mapToInt(n -> 1 << n).sum());
+        }
+        if (format >= MetadataCodec.STATE_FORMAT_WITH_LEASE) {
+            putTtlAndFeed(out, bucket);
+        }
+        if (format >= MetadataCodec.STATE_FORMAT_WITH_OLDEST_CURSOR && bucket.feedId() != 0) {
+            out.varint(bucket.oldestCursorMillis());
+        }
+        if (format >= MetadataCodec.STATE_FORMAT_WITH_EMPTINESS_CHECK && change.isInProgress()) {
+            out.u64(change.checkId());
+        }
+        if (format >= MetadataCodec.STATE_FORMAT_WITH_EARLIER_W && change.isInProgress()) {
+            change.earlierW().values().forEach(w -> put(out, w));
+            out.u8(change.removesBucket() ? 1 : 0);
+        }
+    }
+
+    static BucketProperties readWithState(Input in, int format) throws MalformedException {
+        BucketProperties bucket = readProperties(in);
+        ReplicationFactors earlierN =
+                new ReplicationFactors(
+                        format < MetadataCodec.STATE_FORMAT_WITH_STRONG_KEYS ? 0 : in.u16());
+        if (format >= MetadataCodec.STATE_FORMAT_WITH_LEASE) {
+            bucket = readTtlAndFeed(in, bucket);
+        }
+        if (format >= MetadataCodec.STATE_FORMAT_WITH_OLDEST_CURSOR && bucket.feedId() != 0) {
+            bucket = bucket.withOldestCursor(in.varint());
+        }
+        if (earlierN.isEmpty()) {
+            return bucket;
+        }
+        long checkId = format < MetadataCodec.STATE_FORMAT_WITH_EMPTINESS_CHECK ? 0 : in.u64();
+        if (format < MetadataCodec.STATE_FORMAT_WITH_EARLIER_W) {
+            return bucket.withQuorumChange(QuorumChange.ofEarlierN(earlierN, bucket, checkId));
+        }
+        SortedMap<Integer, ReplicaCount> earlierW = new TreeMap<>();
+        for (int n : earlierN.values()) {
+            earlierW.put(n, readReplicaCount(in));
+        }
+        return bucket.withQuorumChange(new QuorumChange(earlierW, checkId, in.u8() != 0));
+    }
+
+    /** Writes the properties that were added after release 0.2.0. */
+    static void putTtlAndFeed(Output out, BucketProperties properties) {
+        out.varint(properties.ttlMillis());
+        out.varint(properties.changesMillis());
+        if (properties.changesMillis() != 0) {
+            out.u64(properties.feedId());
+        }
+    }
+
+    static BucketProperties readTtlAndFeed(Input in, BucketProperties properties)
+            throws MalformedException {
+        long ttlMillis = in.varint();
+        long changesMillis = in.varint();
+        return properties
+                .withTtl(ttlMillis)
+                .withFeed(changesMillis, changesMillis == 0 ? 0 : in.u64());
+    }
+
+    static void put(Output out, BucketProperties properties) {
+        out.u8(properties.n());
+        put(out, properties.r());
+        put(out, properties.w());
+        out.u8(properties.kind().ordinal());
+        out.u8(properties.conflict().ordinal() | (properties.overwrite() ? OVERWRITE_FLAG : 0));
+    }
+
+    static BucketProperties readProperties(Input in) throws MalformedException {
+        int n = in.u8();
+        ReplicaCount r = readReplicaCount(in);
+        ReplicaCount w = readReplicaCount(in);
+        Quorum.Kind kind = MetadataCodec.byOrdinal(List.of(Quorum.Kind.values()), in.u8());
+        int mode = in.u8();
+        BucketProperties.Conflict conflict =
+                MetadataCodec.byOrdinal(
+                        List.of(BucketProperties.Conflict.values()), mode & ~OVERWRITE_FLAG);
+        return new BucketProperties(n, r, w, kind, conflict)
+                .withOverwrite((mode & OVERWRITE_FLAG) != 0);
+    }
+
+    private static void put(Output out, ReplicaCount count) {
+        switch (count) {
+            case ReplicaCount.Exactly exactly -> out.u8(exactly.value());
+            case ReplicaCount.Symbolic symbolic ->
+                    out.u8(FIRST_SYMBOLIC_COUNT + symbolic.ordinal());
+        }
+    }
+
+    private static ReplicaCount readReplicaCount(Input in) throws MalformedException {
+        int value = in.u8();
+        return value < FIRST_SYMBOLIC_COUNT
+                ? new ReplicaCount.Exactly(value)
+                : MetadataCodec.byOrdinal(SYMBOLIC_COUNTS, value - FIRST_SYMBOLIC_COUNT);
+    }
+}

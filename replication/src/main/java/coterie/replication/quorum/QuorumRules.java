@@ -1,0 +1,166 @@
+package coterie.replication.quorum;
+
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.ExtraQuorum;
+import coterie.replication.api.ListRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.shard.ShardContext;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adds to a request's own quorum whatever makes it overlap the bucket's other requests.
+ *
+ * <ol>
+ *   <li>A read that decides what a write replaces overlaps the bucket's writes.
+ *   <li>During a {@link QuorumChange}, reads also overlap the writes of the earlier settings, and
+ *       writes also meet those settings, which other nodes may still use.
+ * </ol>
+ *
+ * <p>These quorums are only {@linkplain ExtraQuorum expected}, so they cost no availability. The
+ * exception is that of a ring change: while the replicas change, a strict request requires both the
+ * old and the new ones.
+ *
+ * @param memberCount the number of nodes in the request's preference list
+ * @param changesEnd false before cluster version 0.7, where requiring more could last for ever
+ * @param namesN whether the client has chosen the N, and is therefore never failed for another
+ */
+record QuorumRules(BucketProperties bucket, int memberCount, boolean changesEnd, boolean namesN) {
+
+    static QuorumRules of(
+            ShardContext shard,
+            BucketProperties bucket,
+            Quorum.Kind kind,
+            @Nullable Integer requestedN) {
+        return new QuorumRules(
+                bucket,
+                shard.placement().listSize(kind),
+                shard.rings().metadata().supports(ClusterVersion.V0_7),
+                requestedN != null);
+    }
+
+    /** For a read that only returns the key. */
+    QuorumSpec forRead(QuorumSpec read) {
+        return forRead(read, !read.isSloppy());
+    }
+
+    /** A range read counts only primaries even if it is not strict. */
+    QuorumSpec forRead(QuorumSpec read, boolean isStrict) {
+        if (!isAffectedByChange(read)) {
+            return read;
+        }
+        Quorum own = read.resolve(memberCount);
+        // Majority reads must also overlap each other, to be monotonic.
+        QuorumSpec joint =
+                own.isStrictMajority() && !namesN ? read.withMajoritiesOf(bucket.earlierN()) : read;
+        boolean isCurrent = own.required() >= bucket.w().overlap(own.n());
+        for (var earlier : bucket.quorumChange().earlierW().entrySet()) {
+            int n = earlier.getKey();
+            // A read that may be stale still needs one replica that has the old keys at all.
+            joint =
+                    joint.with(
+                            isCurrent
+                                    ? ExtraQuorum.overlapping(n, earlier.getValue())
+                                            .requiredIf(isStrict && mayRequire(n, read))
+                                    : ExtraQuorum.expected(n, ReplicaCount.Symbolic.ONE));
+        }
+        return joint;
+    }
+
+    /** For a read that decides what a write replaces, or what an export contains. */
+    QuorumSpec forOverlappingRead(QuorumSpec read, boolean namesR) {
+        // A fallback knows nothing of the writes that only the primaries have received.
+        QuorumSpec joint = forRead(read).with(ExtraQuorum.expected(read.n(), read.count()));
+        if (namesR) {
+            return joint;
+        }
+        joint = joint.with(ExtraQuorum.overlapping(read.n(), bucket.w()));
+        if (isAffectedByChange(read)) {
+            for (var earlier : bucket.quorumChange().earlierW().entrySet()) {
+                joint = joint.with(ExtraQuorum.overlapping(earlier.getKey(), earlier.getValue()));
+            }
+        }
+        return joint;
+    }
+
+    /**
+     * {@link #forOverlappingRead} for a read that is part of a write.
+     *
+     * @param r null unless the request names one
+     */
+    QuorumSpec forPrecedingRead(QuorumSpec write, @Nullable ReplicaCount r) {
+        ReplicaCount count = r != null ? r : defaultR(write);
+        QuorumSpec read = new QuorumSpec(write.n(), count.cappedAt(write.n()), write.kind());
+        // The node that has forwarded the write may know of a change that this one does not.
+        for (ExtraQuorum extra : write.extras()) {
+            read =
+                    read.with(
+                            write.kind() == Quorum.Kind.SESSION
+                                    ? extra
+                                    : ExtraQuorum.overlapping(extra.n(), extra.count()));
+        }
+        return forOverlappingRead(read, r != null);
+    }
+
+    ReplicaCount defaultR(QuorumSpec write) {
+        return write.kind() == Quorum.Kind.SESSION ? ReplicaCount.Symbolic.QUORUM : bucket.r();
+    }
+
+    /**
+     * The R without which a listing fails. Only the earlier settings can make an overlapping one
+     * partial.
+     */
+    ReplicaCount minR(ListRequest request) {
+        if (request.r() != null) {
+            return request.r();
+        }
+        if (!request.needsOverlap()) {
+            return ReplicaCount.Symbolic.ONE;
+        }
+        int n = Math.min(bucket.n(), memberCount);
+        int r = Math.max(bucket.r().cappedAt(n).resolve(n), bucket.w().overlap(n));
+        if (request.kind() == Quorum.Kind.SESSION) {
+            r = Math.max(r, ReplicaCount.Symbolic.QUORUM.resolve(n));
+        }
+        return new ReplicaCount.Exactly(Math.min(r, Objects.requireNonNullElse(request.n(), n)));
+    }
+
+    QuorumSpec forWrite(QuorumSpec write) {
+        if (!changesEnd || !isAffectedByChange(write) || write.kind() == Quorum.Kind.SESSION) {
+            return write;
+        }
+        Quorum own = write.resolve(memberCount);
+        if (write.count().overlap(own.n()) > bucket.w().overlap(own.n())) {
+            return write; // the client has asked for less than the bucket's w
+        }
+        QuorumSpec joint = write;
+        for (var earlier : bucket.quorumChange().earlierW().entrySet()) {
+            int n = earlier.getKey();
+            joint =
+                    joint.with(
+                            ExtraQuorum.expected(n, earlier.getValue())
+                                    .requiredIf(!write.isSloppy() && mayRequire(n, write)));
+        }
+        return joint;
+    }
+
+    /** A key with a lower N of its own is not where the bucket's settings would put it. */
+    private boolean isAffectedByChange(QuorumSpec quorum) {
+        return bucket.quorumChange().isInProgress()
+                && quorum.n() >= Math.min(bucket.n(), memberCount);
+    }
+
+    /**
+     * Operators change w to get through an outage, so a change of w alone must fail nothing. A
+     * session requires only majorities.
+     */
+    private boolean mayRequire(int earlierN, QuorumSpec quorum) {
+        return changesEnd
+                && !namesN
+                && earlierN != bucket.n()
+                && quorum.kind() != Quorum.Kind.SESSION;
+    }
+}

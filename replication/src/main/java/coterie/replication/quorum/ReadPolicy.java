@@ -1,0 +1,174 @@
+package coterie.replication.quorum;
+
+import coterie.replication.api.Failure.ReplicaState;
+import coterie.ring.NodeId;
+import coterie.ring.Target;
+import coterie.storage.version.CausalContext;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides the next step of a read from its replies so far. It has no state and no effects.
+ *
+ * @param minContext the context that the result must cover, or null
+ * @param rankedPrimaries the primaries of the required quorums, the fastest first
+ * @param isResponsive whether a node is likely to reply soon, so that it is asked first
+ * @param isReachable whether a node can reply at all, so that it is worth waiting for
+ */
+record ReadPolicy(
+        ReadPurpose purpose,
+        @Nullable CausalContext minContext,
+        List<NodeId> rankedPrimaries,
+        Predicate<NodeId> isResponsive,
+        Predicate<NodeId> isReachable) {
+
+    sealed interface Step {}
+
+    record Ask(Target target) implements Step {}
+
+    enum Verdict implements Step {
+        WAIT,
+        RESPOND,
+        FAIL
+    }
+
+    /** What the remaining time allows the read to wait for. */
+    enum Patience {
+        EXPECTED_QUORUMS,
+        REQUIRED_QUORUMS,
+        NOTHING
+    }
+
+    /**
+     * @param hedges how many replies to ask for beyond the quorum, because others are late
+     */
+    Step decide(Round round, ReadReplies replies, int hedges, Patience patience) {
+        QuorumProgress progress = round.progress();
+        boolean lacksContext = lacksContext(round, replies);
+        if (patience != Patience.NOTHING) {
+            // An empty fallback or a lost copy does not show that the key is absent.
+            boolean doubtsAbsence =
+                    hasFoundOnlyLoss(replies) || dependsOnEmptyFallback(round, replies);
+            boolean expectsMore =
+                    patience == Patience.EXPECTED_QUORUMS
+                            && (progress != QuorumProgress.IMPOSSIBLE || !purpose.needsQuorum());
+            int wanted = lacksContext ? round.quorum().n() : round.quorum().required() + hedges;
+            Target target =
+                    round.isJointQuorum() || round.receivedOrPendingCount() < wanted
+                            ? nextForQuorum(round)
+                            : null;
+            if (target == null && doubtsAbsence) {
+                target = firstUncontacted(round, rankedPrimaries, isReachable);
+            }
+            if (target == null && expectsMore) {
+                target = nextForExpectedQuorum(round, hedges);
+            }
+            if (target != null) {
+                return new Ask(target);
+            }
+            boolean mayLearnMore =
+                    switch (progress) {
+                        case PENDING -> true;
+                        case IMPOSSIBLE ->
+                                !purpose.needsQuorum() && !round.awaitedTargets().isEmpty();
+                        case MET ->
+                                lacksContext
+                                        ? !round.isComplete()
+                                        : doubtsAbsence && awaitsAny(round, rankedPrimaries);
+                    };
+            if (mayLearnMore || (expectsMore && awaitsAny(round, round.expectedNodes()))) {
+                return Verdict.WAIT;
+            }
+        }
+        boolean hasSucceeded =
+                progress == QuorumProgress.MET && !lacksContext && !hasFoundOnlyLoss(replies);
+        return hasSucceeded || !purpose.needsQuorum() ? Verdict.RESPOND : Verdict.FAIL;
+    }
+
+    /**
+     * A sloppy read prefers responsive primaries, then fallbacks for unresponsive or failed
+     * primaries, and finally the unresponsive primaries.
+     */
+    private @Nullable Target nextForQuorum(Round round) {
+        if (round.quorum().isSloppy()) {
+            Target responsive = firstUncontacted(round, rankedPrimaries, isResponsive);
+            if (responsive != null) {
+                return responsive;
+            }
+            for (NodeId primary : round.primariesNeedingFallback()) {
+                Target fallback = round.nextFallbackFor(primary, isResponsive);
+                if (fallback != null) {
+                    return fallback;
+                }
+            }
+        }
+        return firstUncontacted(round, rankedPrimaries, _ -> true);
+    }
+
+    private @Nullable Target nextForExpectedQuorum(Round round, int hedges) {
+        for (ReplicaSet set : round.uncoveredSets()) {
+            int asked =
+                    set.count(round::stateOf, ReplicaState.OK)
+                            + set.count(round::stateOf, ReplicaState.PENDING);
+            Target target = null;
+            if (set.quorum().n() > rankedPrimaries.size()
+                    && round.progress() != QuorumProgress.PENDING) {
+                // The replicas of a larger earlier n come last: they may be needed as fallbacks.
+                target = firstUncontacted(round, set.primaries(), isReachable);
+            } else if (asked < set.quorum().required() + hedges) {
+                target =
+                        firstUncontacted(
+                                round, rankedPrimaries, isReachable.and(set.primaries()::contains));
+            }
+            if (target != null) {
+                return target;
+            }
+        }
+        return null;
+    }
+
+    private static @Nullable Target firstUncontacted(
+            Round round, List<NodeId> nodes, Predicate<NodeId> isEligible) {
+        for (NodeId node : nodes) {
+            if (!round.wasContacted(node) && isEligible.test(node)) {
+                return Target.primary(node);
+            }
+        }
+        return null;
+    }
+
+    private boolean awaitsAny(Round round, List<NodeId> nodes) {
+        for (NodeId node : nodes) {
+            if (round.mayRespond(node) && isReachable.test(node)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Whether the quorum is met, but its replies do not cover the client's context. That includes
+     * empty replies, because the write may be in a hint. {@link ClusterContextRead} then finds out
+     * whether it was purged instead.
+     */
+    boolean lacksContext(Round round, ReadReplies replies) {
+        return minContext != null
+                && round.progress() == QuorumProgress.MET
+                && !replies.merged().context().covers(minContext);
+    }
+
+    boolean hasFoundOnlyLoss(ReadReplies replies) {
+        return purpose.failsOnLoss()
+                && !replies.primariesWithLoss().isEmpty()
+                && replies.merged().context().isEmpty();
+    }
+
+    private static boolean dependsOnEmptyFallback(Round round, ReadReplies replies) {
+        Round without = round;
+        for (NodeId fallback : replies.emptyFallbacks()) {
+            without = without.withState(fallback, ReplicaState.FAILED);
+        }
+        return !replies.emptyFallbacks().isEmpty() && without.progress() != QuorumProgress.MET;
+    }
+}
