@@ -4,10 +4,12 @@
  *
  * <p>Start with {@link coterie.replication.quorum.Coordinator}, then read {@link
  * coterie.replication.quorum.WriteOperation} and {@link coterie.replication.quorum.ReadOperation}
- * from top to bottom. {@link coterie.replication.quorum.Round} tracks requests and responses,
- * {@link coterie.replication.quorum.ReadRepair} updates stale replicas, and {@link
- * coterie.replication.quorum.ForwardOperation} forwards a write to a replica of its key. The
- * package is independent of HTTP.
+ * from top to bottom. {@link coterie.replication.quorum.QuorumRules} says which quorums a request
+ * has, {@link coterie.replication.quorum.ReadPolicy} decides each step of a read, {@link
+ * coterie.replication.quorum.Round} tracks requests and responses, {@link
+ * coterie.replication.quorum.ReadRepair} updates stale replicas, and {@link
+ * coterie.replication.quorum.WriteDispatch} forwards a write to a replica of its key. The package
+ * is independent of HTTP.
  */
 @NullMarked
 package coterie.replication.quorum;

@@ -11,6 +11,7 @@ import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.storage.Merge;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StoreHint;
@@ -86,7 +87,21 @@ class ReplicaCountRaiserTest {
         switch (obstacle) {
             case NONE -> {}
             case REJECTED_SCAN -> cluster.shard(first).rejectReads(() -> true);
-            case FULL_DISK -> cluster.disk(first).fill(true);
+            case FULL_DISK -> {
+                cluster.disk(first).fill(false);
+                // Raising needs no space, so another write must make the engine notice.
+                cluster.engine(first)
+                        .update(
+                                ShardFixture.key(99),
+                                new Merge(
+                                        new ReplicatedRecord(
+                                                ShardFixture.siblingsWithCounter(1), 2),
+                                        false),
+                                _ -> {});
+                cluster.shard(first).requestFlush();
+                cluster.advanceMillis(2_000);
+                assertThat(cluster.engine(first).isFull()).isTrue();
+            }
             case FAILED_COMMITS -> cluster.disk(first).failSyncs(1);
             case FULL_PEER -> cluster.disk(replicas.getLast().value()).fill(false);
             case RESTART -> cluster.crash(first);

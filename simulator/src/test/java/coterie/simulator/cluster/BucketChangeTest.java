@@ -12,6 +12,7 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.transport.message.ConsensusMessage;
+import coterie.replication.transport.message.RepairRequest;
 import coterie.replication.transport.message.WriteRequest;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Tombstone;
@@ -55,6 +56,13 @@ class BucketChangeTest {
                                         }));
     }
 
+    private void awaitEnd() {
+        for (int step = 0; step < 3_000 && propertiesOn(0).quorumChange().isInProgress(); step++) {
+            cluster.advanceMillis(10);
+        }
+        assertThat(propertiesOn(0).earlierN().values()).isEmpty();
+    }
+
     private BucketProperties propertiesOn(int node) {
         return cluster.node(node).metadata().bucket(KEY.bucket());
     }
@@ -76,31 +84,35 @@ class BucketChangeTest {
     }
 
     @Test
-    void withAMemberDownAChangeIsPartialAndKeepsTheEarlierNUntilItIsRepeated() {
+    void withAMemberDownAChangeIsPartialAndEndsOnlyAfterItsReturn() {
         cluster.machines.get(3).crash();
         cluster.advanceMillis(6_000);
 
         assertThat(setN()).isTrue();
+        cluster.advanceMillis(30_000);
         assertThat(propertiesOn(0).earlierN().values()).containsExactly(3);
 
         cluster.machines.get(3).start();
-        cluster.advanceMillis(6_000);
-        assertThat(setN()).isFalse();
-        assertThat(propertiesOn(0).earlierN().values()).isEmpty();
+        awaitEnd();
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aRecordThatTheRemainingReplicaLacksKeepsTheEarlierN(boolean isDeleted) {
+    void aRecordThatTheRemainingReplicaLacksKeepsTheEarlierNUntilItIsCopied(boolean isDeleted) {
         cluster.dropWritesTo(0);
         CausalContext context = cluster.put(1, NamedValues.create("a", 0), null, 2);
         if (isDeleted) {
             cluster.put(1, Tombstone.TOMBSTONE, context, 2);
         }
 
+        cluster.interceptor.dropFilter = (_, message) -> message instanceof RepairRequest;
         assertThat(setN()).isFalse();
-
+        cluster.advanceMillis(30_000);
         assertThat(propertiesOn(0).earlierN().values()).containsExactly(3);
+
+        cluster.dropWritesTo();
+        awaitEnd();
+        assertThat(cluster.storedSiblings(0)).isEqualTo(cluster.storedSiblings(1));
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Name;
 import coterie.replication.api.Quorum;
+import coterie.replication.api.QuorumChange;
 import coterie.replication.api.ReplicaCount;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
@@ -14,6 +15,7 @@ import coterie.ring.property.Property;
 import coterie.storage.binary.MalformedException;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
@@ -23,6 +25,7 @@ class BucketCommandsTest {
 
     private static final Command BEGIN = new Command.BeginEmptinessCheck("b", 7);
     private static final Command CLEAR = new Command.ClearEarlierN("b", 7, Epoch.FIRST);
+    private static final Command UPGRADE = new Command.Upgrade(ClusterVersion.V0_7, Epoch.FIRST);
 
     /** Passes every command and state through the codec. */
     private static BucketProperties after(Command... commands) throws MalformedException {
@@ -110,5 +113,44 @@ class BucketCommandsTest {
                 .containsExactly(3);
         Command newEpoch = new Command.NewGeneration(Epoch.FIRST.next());
         assertThat(after(setN(5), BEGIN, newEpoch, CLEAR).earlierN().values()).containsExactly(3);
+    }
+
+    private static Command setW(ReplicaCount w) {
+        return new Command.SetBucket(
+                "b",
+                new BucketProperties(
+                        3, w, w, Quorum.Kind.SLOPPY, BucketProperties.Conflict.SIBLINGS));
+    }
+
+    @Test
+    void aRaisedWIsAChangeOnceTheUpgradeIsFinal() throws MalformedException {
+        Command one = setW(ReplicaCount.Symbolic.ONE);
+        Command all = setW(ReplicaCount.Symbolic.ALL);
+
+        assertThat(after(one, all).quorumChange()).isEqualTo(QuorumChange.NONE);
+        assertThat(after(UPGRADE, all, one).quorumChange()).isEqualTo(QuorumChange.NONE);
+        assertThat(
+                        after(UPGRADE, one, setW(ReplicaCount.Symbolic.QUORUM), BEGIN, all, CLEAR)
+                                .quorumChange()
+                                .earlierW())
+                .isEqualTo(Map.of(3, ReplicaCount.Symbolic.ONE));
+    }
+
+    @Test
+    void concurrentProofsShareTheFirstIdOnceTheUpgradeIsFinal() throws MalformedException {
+        Command other = new Command.BeginEmptinessCheck("b", 9);
+
+        assertThat(after(setN(5), BEGIN, other, CLEAR).earlierN().values()).containsExactly(3);
+        assertThat(after(setN(5), UPGRADE, BEGIN, other, CLEAR).earlierN().values()).isEmpty();
+    }
+
+    @Test
+    void aRemovedBucketLosesItsEntryWhenItsChangeEnds() throws MalformedException {
+        Command remove = new Command.RemoveBucket("b", false);
+
+        assertThat(after(UPGRADE, setN(5), remove).earlierN().values()).containsExactly(5);
+        assertThat(after(UPGRADE, setN(5), remove, BEGIN, CLEAR))
+                .isSameAs(BucketProperties.DEFAULT);
+        assertThat(after(UPGRADE, setN(5), remove, setN(3), BEGIN, CLEAR).overwrite()).isTrue();
     }
 }

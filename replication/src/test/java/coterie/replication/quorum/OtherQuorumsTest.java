@@ -1,0 +1,213 @@
+package coterie.replication.quorum;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.ShardFixture;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Failure;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.KeyWrite;
+import coterie.replication.api.ListOutcome;
+import coterie.replication.api.ListRequest;
+import coterie.replication.api.PartialRead;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.WriteOptions;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.RepairRequest;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.map.MapUpdate;
+import coterie.storage.version.Content;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Requests for a key on three nodes, in a bucket with other quorums than the default, or with
+ * changing ones.
+ */
+class OtherQuorumsTest {
+
+    private static final Key KEY = Key.of("b", new byte[] {'k'});
+    private static final Content OLD = new Content("a/b", new byte[] {1});
+    private static final long TIMEOUT_NANOS = 2_000_000_000L;
+
+    private final ScriptedCluster cluster = new ScriptedCluster(3, 4);
+
+    /** In the order of the key's preference list. */
+    private final List<String> nodes =
+            ScriptedCluster.primaries(cluster.membership().ring(), KEY, 3).stream()
+                    .map(NodeId::value)
+                    .toList();
+
+    enum Write {
+        DELETE,
+        OVERWRITE,
+        TOUCH,
+        MAP_REMOVAL
+    }
+
+    OtherQuorumsTest() {
+        cluster.advanceMillis(10_000);
+        cluster.setMessageFilter((_, message) -> !(message instanceof RepairRequest));
+    }
+
+    private void configure(int n, int r, int w, Quorum.Kind kind, boolean isChange) {
+        cluster.applyMetadata(
+                new Command.SetBucket(
+                        "b",
+                        new BucketProperties(
+                                n,
+                                new ReplicaCount.Exactly(r),
+                                new ReplicaCount.Exactly(w),
+                                kind,
+                                BucketProperties.Conflict.SIBLINGS),
+                        !isChange));
+        cluster.advanceMillis(1);
+    }
+
+    private void storeOn(int node, int n) {
+        cluster.store(nodes.get(node), KEY, ShardFixture.siblingsWithCounter(1, OLD), n);
+    }
+
+    private <T> T send(int node, BiConsumer<KeyValueStore, Consumer<T>> request) {
+        List<T> outcomes = new ArrayList<>();
+        request.accept(cluster.node(nodes.get(node)).ordinaryKeys(), outcomes::add);
+        for (int millis = 0; outcomes.isEmpty() && millis < 3_000; millis++) {
+            cluster.advanceMillis(1);
+        }
+        return outcomes.getFirst();
+    }
+
+    private WriteOutcome write(int node, Write write, @Nullable ReplicaCount r) {
+        KeyWrite action =
+                switch (write) {
+                    case DELETE -> KeyWrite.Store.DELETE;
+                    case OVERWRITE -> new KeyWrite.Store(new Content("a/b", new byte[] {2}));
+                    case TOUCH -> new KeyWrite.Touch(Value.MAX_EXPIRY_MILLIS);
+                    case MAP_REMOVAL ->
+                            new KeyWrite.UpdateMap(
+                                    new MapUpdate(List.of(), List.of(), List.of("field"), 1_000));
+                };
+        PutRequest put =
+                new PutRequest(
+                        KEY,
+                        action,
+                        null,
+                        null,
+                        new WriteOptions(null, null, null, r, write == Write.OVERWRITE),
+                        TIMEOUT_NANOS,
+                        null);
+        return send(node, (store, listener) -> store.put(put, listener));
+    }
+
+    private ReadOutcome get(int node) {
+        return send(
+                node,
+                (store, listener) ->
+                        store.get(
+                                new GetRequest(KEY, null, null, null, null, TIMEOUT_NANOS),
+                                listener));
+    }
+
+    private static @Nullable PartialRead partialRead(WriteOutcome outcome) {
+        assertThat(outcome).isInstanceOf(WriteOutcome.Written.class);
+        return ((WriteOutcome.Written) outcome).partialRead();
+    }
+
+    private int readsSentBy(int node) {
+        return cluster.sentBy(nodes.get(node), PeerRequest.Read.class).size();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void onlyAWriteWithoutItsOwnRReadsBeyondR(Write write) {
+        configure(3, 1, 2, Quorum.Kind.SLOPPY, false);
+        var _ = get(0);
+        var _ = write(0, write, ReplicaCount.Symbolic.ONE);
+        assertThat(readsSentBy(0)).isZero();
+
+        var _ = write(0, write, null);
+        assertThat(readsSentBy(0)).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void writeSucceedsAsPartialIfTheOverlapIsOutOfReach(Write write) {
+        configure(2, 1, 1, Quorum.Kind.STRICT, false);
+        if (write != Write.MAP_REMOVAL) {
+            storeOn(0, 2);
+        }
+        assertThat(partialRead(write(2, write, null))).isNull();
+
+        cluster.setMessageFilter((to, message) ->
+                !(message instanceof PeerRequest.Read && to.value().equals(nodes.get(1))));
+        assertThat(partialRead(write(0, write, null))).isEqualTo(PartialRead.SOME_PRIMARIES);
+
+        cluster.crash(nodes.get(1));
+        assertThat(partialRead(write(2, write, null))).isEqualTo(PartialRead.SOME_PRIMARIES);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1, 0, 3, 3, 2", "3, 1, 2, 1, 1, 0", "3, 1, 2, 3, 3, 0"})
+    void requestsFindWhatOnlyAnEarlierQuorumStores(
+            int oldN, int oldW, int holder, int newN, int newW, int entry) {
+        configure(oldN, 1, oldW, Quorum.Kind.SLOPPY, false);
+        storeOn(holder, oldN);
+        configure(newN, 1, newW, Quorum.Kind.SLOPPY, true);
+        ListRequest list = new ListRequest("b", new byte[0], null, 9, TIMEOUT_NANOS);
+
+        ListOutcome listed = send(entry, (store, listener) -> store.list(list, listener));
+        assertThat(((ListOutcome.Listed) listed).keys()).hasSize(1);
+        assertThat(((ReadOutcome.Read) get(entry)).siblings().isAbsent()).isFalse();
+    }
+
+    @Test
+    void withoutTheEarlierReplicaSloppyRequestsArePartialAndStrictOnesFail() {
+        configure(1, 1, 1, Quorum.Kind.SLOPPY, false);
+        cluster.crash(nodes.getFirst());
+        configure(3, 2, 2, Quorum.Kind.SLOPPY, true);
+        ListRequest list = new ListRequest("b", new byte[0], null, 9, TIMEOUT_NANOS).overlapping();
+        ListOutcome listed = send(1, (store, listener) -> store.list(list, listener));
+        assertThat(((ListOutcome.Listed) listed).isPartial()).isTrue();
+        assertThat(((ReadOutcome.Read) get(1)).isPartial()).isTrue();
+        assertThat(partialRead(write(1, Write.DELETE, null))).isNotNull();
+
+        configure(3, 2, 2, Quorum.Kind.STRICT, true);
+        assertThat(get(1)).isInstanceOf(Failure.QuorumNotMet.class);
+        assertThat(write(1, Write.DELETE, null)).isInstanceOf(Failure.QuorumNotMet.class);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"SLOPPY", "STRICT"})
+    void writeIsOnTheEarlierQuorumWhenItIsAcknowledged(Quorum.Kind kind) {
+        configure(1, 1, 1, kind, true);
+        assertThat(partialRead(write(0, Write.OVERWRITE, null))).isNull();
+
+        cluster.setMessageFilter((_, _) -> false);
+        assertThat(nodes.subList(1, 3)).anyMatch(node -> cluster.hasRecord(new NodeId(node), KEY));
+    }
+
+    @Test
+    void replicasOfALargerEarlierNStillServeAsFallbacks() {
+        configure(2, 2, 2, Quorum.Kind.SLOPPY, true);
+        cluster.crash(nodes.get(1));
+
+        assertThat(write(0, Write.OVERWRITE, null)).isInstanceOf(WriteOutcome.Written.class);
+        assertThat(((ReadOutcome.Read) get(0)).siblings().isAbsent()).isFalse();
+    }
+}
