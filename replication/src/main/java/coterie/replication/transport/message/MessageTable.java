@@ -174,7 +174,8 @@ final class MessageTable {
 
     private void addDecoder(int kind, Decoder<?> decoder) {
         if (decodersByKind[kind] != null) {
-            throw new IllegalArgumentException("duplicate message kind 0x%02X".formatted(kind));
+            throw new IllegalArgumentException(
+                    "duplicate message kind 0x" + Integer.toHexString(kind));
         }
         decodersByKind[kind] = decoder;
     }

@@ -39,9 +39,8 @@ class MessageTableTest {
         Row<?> probe = row(1, Probe.class, Probe::decode);
         Row<?> extended = row(2, TreeNode.class, TreeNode::decode, 1, TreeNode::isSplit);
 
-        assertThatThrownBy(() -> new MessageTable(READ, probe)).hasMessageContaining("kind 0x01");
-        assertThatThrownBy(() -> new MessageTable(READ, extended))
-                .hasMessageContaining("kind 0x01");
+        assertThatThrownBy(() -> new MessageTable(READ, probe)).hasMessageContaining("kind 0x1");
+        assertThatThrownBy(() -> new MessageTable(READ, extended)).hasMessageContaining("kind 0x1");
     }
 
     @Test
