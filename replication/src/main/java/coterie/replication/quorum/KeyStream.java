@@ -15,6 +15,7 @@ import coterie.storage.KeyRange;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -93,7 +94,7 @@ final class KeyStream {
     /**
      * Whether the page is so late that its replicas, rather than the amount of work, are to blame.
      */
-    boolean isStuck() {
+    boolean isOverdue() {
         return isAwaitingPage()
                 && shard.environment().nanos() - awaitedSinceNanos
                         >= PeerMonitor.fallbackDelayNanos(request.timeoutNanos());
@@ -163,10 +164,14 @@ final class KeyStream {
     private <T> Consumer<T> ifStillAwaited(Consumer<T> listener) {
         int fetchNumber = fetchCount;
         return result -> {
-            if (fetchNumber == fetchCount && listing.awaits(this)) {
+            if (isAwaited(fetchNumber)) {
                 listener.accept(result);
             }
         };
+    }
+
+    private boolean isAwaited(int fetchNumber) {
+        return fetchNumber == fetchCount && listing.awaits(this);
     }
 
     private void onPage(ListingSource.Page next) {
@@ -203,31 +208,34 @@ final class KeyStream {
         }
     }
 
-    /** A scan may rightly take long, but a node that is only busy with one responds to a probe. */
     void checkReplica() {
-        NodeId node = replica;
-        if (node != null && listing.awaits(this) && !tryBypass(false)) {
-            shard.peers()
-                    .probe(
-                            node,
-                            group.partition,
-                            ifStillAwaited(state -> tryBypass(state == ReplicaState.TIMEOUT)));
+        if (replica != null) {
+            int fetchNumber = fetchCount;
+            listing.checkReplica(
+                    replica,
+                    group.partition,
+                    isStalled ->
+                            !isAwaited(fetchNumber) || tryLeave(isStalled || keepsRejecting()));
         }
     }
 
-    private boolean tryBypass(boolean hasMissedProbe) {
+    /** Such a replica responds to probes, but is of no more use than a stalled one. */
+    private boolean keepsRejecting() {
+        return wasRejected
+                && (isOverdue() || !shard.peers().isAvailable(Objects.requireNonNull(replica)));
+    }
+
+    private boolean tryLeave(boolean isStalled) {
         NodeId node = Objects.requireNonNull(replica);
-        boolean isStalled =
-                hasMissedProbe
-                        || !shard.isResponsive(node)
-                        || (wasRejected && (isStuck() || !shard.peers().isAvailable(node)));
-        if (listing.mayContinueWith(group.plan, group.responses(), isStalled)) {
+        Map<NodeId, Boolean> responses = group.responses();
+        if (group.plan.canSucceedWith(responses)
+                && listing.mayLeave(isStalled, group.plan.coverageOf(responses).isPartial())) {
             // It can still replace a replica that fails later.
             group.spares.add(leaveReplica());
             end();
             return true;
         }
-        boolean isLate = (isStalled || isStuck()) && !hasBypassed;
+        boolean isLate = (isStalled || isOverdue()) && !hasBypassed;
         if (hasResponsiveSpare() && (isLate || !shard.isResponsive(node))) {
             hasBypassed = true;
             switchReplica(true);

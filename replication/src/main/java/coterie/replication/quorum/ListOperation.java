@@ -8,8 +8,6 @@ import coterie.replication.api.ListRequest;
 import coterie.replication.quorum.DeletedKeyCheck.DisputedKey;
 import coterie.replication.shard.CallFailure;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.Operation;
-import coterie.replication.shard.PeerMonitor;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
@@ -50,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> a replica's reply
  */
-public final class ListOperation<R extends PeerReply> extends Operation<ListOutcome> {
+public final class ListOperation<R extends PeerReply> extends ScanOperation<ListOutcome> {
 
     /** The merge pauses after this many keys, so that the shard can serve other requests. */
     static final int MAX_MERGED_PER_TASK = 2_048;
@@ -100,7 +98,8 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
             ListingSource<R> source,
             Function<PreferenceList, ListingPlan> planner,
             Consumer<ListOutcome> listener) {
-        super(shard, request.timeoutNanos(), listener);
+        // A healthy replica may need more than the fallback delay to scan all its partitions.
+        super(shard, request.timeoutNanos(), request.timeoutNanos() / 3, listener);
         this.planner = planner;
         this.request = request;
         this.source = source;
@@ -117,19 +116,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
     public void start() {
         armDeadline();
         openStreams();
-        schedulePoll();
-    }
-
-    private void schedulePoll() {
-        schedule(
-                Math.clamp(
-                        request.timeoutNanos() / 10,
-                        MERGE_PAUSE_NANOS,
-                        PeerMonitor.PROBE_INTERVAL_NANOS),
-                () -> {
-                    List.copyOf(awaitedStreams).forEach(KeyStream::checkReplica);
-                    schedulePoll();
-                });
+        checkPeriodically(() -> List.copyOf(awaitedStreams).forEach(KeyStream::checkReplica));
     }
 
     /**
@@ -200,17 +187,6 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
             schedule(OVERLOAD_PAUSE_NANOS, retry);
         }
         return isRetryable;
-    }
-
-    /**
-     * Whether to stop waiting for a further replica. A stalled one gets a third of the timeout if
-     * the listing is partial without it, and one that is merely slow gets half.
-     */
-    boolean mayContinueWith(ListingPlan plan, Map<NodeId, Boolean> responses, boolean isStalled) {
-        long elapsedNanos = request.timeoutNanos() - remainingNanos();
-        return plan.canSucceedWith(responses)
-                && (elapsedNanos >= request.timeoutNanos() / (isStalled ? 3 : 2)
-                        || (isStalled && !plan.coverageOf(responses).isPartial()));
     }
 
     void onAwaitingPage(KeyStream stream) {
@@ -330,7 +306,7 @@ public final class ListOperation<R extends PeerReply> extends Operation<ListOutc
     protected void onDeadline() {
         if (!listedKeys.isEmpty()
                 && disputedKeys.isEmpty()
-                && awaitedStreams.stream().noneMatch(KeyStream::isStuck)) {
+                && awaitedStreams.stream().noneMatch(KeyStream::isOverdue)) {
             // A short page makes progress where a full one would time out on every attempt.
             finish(new ListOutcome.Listed(List.copyOf(listedKeys), listedKeys.getLast(), coverage));
             return;

@@ -7,7 +7,6 @@ import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.Operation;
 import coterie.replication.shard.PeerMonitor;
 import coterie.replication.shard.PendingCalls;
 import coterie.replication.shard.ShardContext;
@@ -42,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Runs of deleted keys are compared by their digests. They cannot simply be omitted: a delete
  * that only one replica has must be written back before the key is reported as absent.
  */
-final class RangeQuorumRead extends Operation<Failure>
+final class RangeQuorumRead extends ScanOperation<Failure>
         implements PendingCalls.ReplyHandler<RangePage> {
 
     private final RangeSource source;
@@ -98,7 +97,11 @@ final class RangeQuorumRead extends Operation<Failure>
             RunSearch search,
             Consumer<ComparedPage> onCompared,
             Consumer<Failure> onFailure) {
-        super(shard, page.timeoutNanos(), onFailure);
+        super(
+                shard,
+                page.timeoutNanos(),
+                PeerMonitor.fallbackDelayNanos(page.timeoutNanos()),
+                onFailure);
         this.source = source;
         this.keys = page.keyRange();
         this.request = page;
@@ -130,16 +133,7 @@ final class RangeQuorumRead extends Operation<Failure>
     void start() {
         armDeadline();
         if (!awaited.isEmpty()) {
-            schedule(
-                    PeerMonitor.fallbackDelayNanos(remainingNanos()),
-                    () -> {
-                        awaited.clear();
-                        compareIfReady();
-                    });
-            // The primaries for an N that the client has named are worth the full wait.
-            if (!Objects.equals(request.n(), source.otherN())) {
-                schedule(PeerMonitor.PROBE_INTERVAL_NANOS, () -> awaited.forEach(this::probe));
-            }
+            checkPeriodically(this::checkAwaited);
         }
         queryQuorum();
         for (NodeId node : List.copyOf(awaited)) {
@@ -150,17 +144,19 @@ final class RangeQuorumRead extends Operation<Failure>
         }
     }
 
-    private void probe(NodeId node) {
-        shard().peers()
-                .probe(
-                        node,
-                        keys.partition(),
-                        state -> {
-                            if (state == ReplicaState.TIMEOUT) {
-                                awaited.remove(node);
-                                compareIfReady();
-                            }
-                        });
+    private void checkAwaited() {
+        for (NodeId node : List.copyOf(awaited)) {
+            checkReplica(node, keys.partition(), isStalled -> tryLeave(node, isStalled));
+        }
+    }
+
+    private boolean tryLeave(NodeId node, boolean isStalled) {
+        // Only an N that the client has named can make the page partial.
+        if (mayLeave(isStalled, Objects.equals(request.n(), source.otherN()))) {
+            awaited.remove(node);
+            compareIfReady();
+        }
+        return !awaited.contains(node);
     }
 
     private void queryQuorum() {

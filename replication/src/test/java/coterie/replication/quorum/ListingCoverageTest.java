@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +49,9 @@ class ListingCoverageTest {
     private final List<String> replicas = replicasOf(KEY);
     private String coordinator = replicas.get(2);
     private long timeoutNanos = 5_000_000_000L;
+
+    /** The simulated duration of the last request. */
+    private int waitedMillis;
 
     private static ScriptedCluster newCluster() {
         ScriptedCluster cluster = new ScriptedCluster(5, 8);
@@ -76,7 +80,7 @@ class ListingCoverageTest {
     private <T> T await(Consumer<Consumer<T>> request) {
         List<T> outcomes = new ArrayList<>();
         request.accept(outcomes::add);
-        for (int millis = 0; outcomes.isEmpty() && millis < 6_000; millis++) {
+        for (waitedMillis = 0; outcomes.isEmpty() && waitedMillis < 6_000; waitedMillis++) {
             cluster.advanceMillis(1);
         }
         assertThat(outcomes).hasSize(1);
@@ -240,6 +244,36 @@ class ListingCoverageTest {
         assertThat(page.keys()).hasSize(1);
         assertThat(page.isPartial()).isTrue();
         assertThat(list(null, Symbolic.QUORUM, null, 1)).isInstanceOf(Failure.QuorumNotMet.class);
+    }
+
+    private void dropScansTo(String node) {
+        cluster.setMessageFilter((to, message) ->
+                !to.value().equals(node)
+                        || !(message instanceof PeerRequest.ListKeys
+                                || message instanceof PeerRequest.ReadRange));
+    }
+
+    @Test
+    void replicaThatRespondsOnlyToProbesGetsTheFullWait() {
+        dropScansTo(replicas.getFirst());
+        timeoutNanos = 3_000_000_000L;
+
+        assertThat(list(null, null).coverage()).isEqualTo(withoutFirst(false));
+        assertThat(waitedMillis).isBetween(1_000, 1_050);
+        assertThat(range(null).coverage()).isEqualTo(withoutFirst(false));
+        assertThat(waitedMillis).isBetween(500, 550);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void replicaThatStallsAfterAProbeIsLeftEarlyUnlessThePageWouldBePartial(boolean namesN) {
+        AtomicInteger probes = new AtomicInteger();
+        cluster.setMessageFilter((to, message) ->
+                !to.value().equals(replicas.getFirst())
+                        || (message instanceof PeerRequest.Probe && probes.getAndIncrement() == 0));
+
+        assertThat(range(namesN ? 1 : null).coverage()).isEqualTo(withoutFirst(namesN));
+        assertThat(waitedMillis >= 500).as("waited for the fallback delay").isEqualTo(namesN);
     }
 
     @Test
