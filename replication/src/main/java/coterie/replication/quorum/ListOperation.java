@@ -99,7 +99,7 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
             Function<PreferenceList, ListingPlan> planner,
             Consumer<ListOutcome> listener) {
         // A healthy replica may need more than the fallback delay to scan all its partitions.
-        super(shard, request.timeoutNanos(), request.timeoutNanos() / 3, listener);
+        super(shard, request.timeoutNanos(), request.timeoutNanos() / 2, listener);
         this.planner = planner;
         this.request = request;
         this.source = source;

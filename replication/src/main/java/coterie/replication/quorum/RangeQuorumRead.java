@@ -151,8 +151,10 @@ final class RangeQuorumRead extends ScanOperation<Failure>
     }
 
     private boolean tryLeave(NodeId node, boolean isStalled) {
-        // Only an N that the client has named can make the page partial.
-        if (mayLeave(isStalled, Objects.equals(request.n(), source.otherN()))) {
+        boolean wouldBePartial =
+                Objects.equals(request.n(), source.otherN())
+                        || round.expectedNodes().contains(node);
+        if (mayLeave(isStalled, wouldBePartial)) {
             awaited.remove(node);
             compareIfReady();
         }

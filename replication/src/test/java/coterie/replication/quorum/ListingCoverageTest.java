@@ -259,7 +259,7 @@ class ListingCoverageTest {
         timeoutNanos = 3_000_000_000L;
 
         assertThat(list(null, null).coverage()).isEqualTo(withoutFirst(false));
-        assertThat(waitedMillis).isBetween(1_000, 1_050);
+        assertThat(waitedMillis).isBetween(1_500, 1_550);
         assertThat(range(null).coverage()).isEqualTo(withoutFirst(false));
         assertThat(waitedMillis).isBetween(500, 550);
     }
