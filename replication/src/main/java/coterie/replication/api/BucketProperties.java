@@ -30,6 +30,8 @@ public record BucketProperties(
         State state) {
 
     /**
+     * The cluster's bookkeeping.
+     *
      * @param feedId changes whenever all cursors become invalid; 0 for no feed
      * @param oldestCursorMillis the cluster time before which cursors had expired when the
      *     retention was last raised, or 0. Those cursors stay expired, because tombstones that they

@@ -18,8 +18,9 @@ public record WriteOptions(
     public static final WriteOptions DEFAULT = new WriteOptions(null, null, null, null, null);
 
     /** An R below 1 is ignored. */
-    public WriteOptions {
-        r = r != null && r.resolve(1) < 1 ? null : r;
+    @Override
+    public @Nullable ReplicaCount r() {
+        return r != null && r.resolve(1) < 1 ? null : r;
     }
 
     public WriteOptions withOverwrite(boolean replaces) {
@@ -31,11 +32,12 @@ public record WriteOptions(
      * again.
      */
     public WriteOptions resolvedAs(QuorumSpec quorum) {
+        ReplicaCount named = r();
         return new WriteOptions(
                 quorum.n(),
                 quorum.count(),
                 quorum.kind(),
-                r == null ? null : r.cappedAt(quorum.n()),
+                named == null ? null : named.cappedAt(quorum.n()),
                 overwrites());
     }
 

@@ -49,7 +49,7 @@ class QuorumRulesTest {
         static ReplicaCount count(int n, RandomGenerator random) {
             return random.nextBoolean()
                     ? new ReplicaCount.Exactly(random.nextInt(1, n + 1))
-                    : ReplicaCount.Symbolic.values()[random.nextInt(3)];
+                    : List.of(ReplicaCount.Symbolic.values()).get(random.nextInt(3));
         }
 
         QuorumRules rules(BucketProperties bucket) {
