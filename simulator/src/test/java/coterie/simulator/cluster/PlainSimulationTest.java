@@ -4,45 +4,97 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.testkit.Seeds;
 import coterie.ring.golden.ExposingSeed;
-import coterie.simulator.cluster.PlainWorkload.Fault;
+import coterie.simulator.cluster.PlainClient.Fault;
+import coterie.simulator.cluster.PlainOracle.Check;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Requests without a context or a quorum, while one node at a time restarts. */
+/** Requests without a context, under any settings, faults and actions of the operator. */
 class PlainSimulationTest {
-    /** Each combination of cluster size, conflict resolution and repair settings. */
-    private static final Seeds CI_SEEDS = new Seeds(1, 6);
+    private static final Seeds FIRST_SEEDS = new Seeds(1, 4);
+
+    /** On average, for each kind of check. */
+    private static final int MIN_CHECKS_PER_SEED = 10;
+
+    private static final String REPLAY =
+            "mvn test -Plong -pl simulator -am -Dtest='PlainSimulationTest#*ManySeeds' -Dseeds=";
 
     private static void run(Seeds seeds) {
-        List<String> violations = new ArrayList<>();
-        long checkCount = 0;
+        List<Long> failed = new ArrayList<>();
+        Map<Check, Integer> counts = new EnumMap<>(Check.class);
         for (long seed : seeds) {
             PlainWorkload workload = new PlainWorkload(seed, Fault.NONE);
-            violations.addAll(workload.run());
-            checkCount += workload.checkCount();
+            Optional<String> problem = workload.run();
+            if (seeds.count() == 1) {
+                System.out.println(workload.describe());
+            }
+            if (problem.isPresent()) {
+                System.out.println("seed " + seed + ": " + problem.get());
+                failed.add(seed);
+            }
+            workload.checkCounts()
+                    .forEach((check, count) -> counts.merge(check, count, Integer::sum));
         }
-        assertThat(violations).isEmpty();
+        if (!seeds.isStandard()) {
+            System.out.println("checks without an exception: " + counts);
+        }
+        assertThat(failed)
+                .as(() -> "failed seeds; replay with " + REPLAY + failed.getFirst())
+                .isEmpty();
         if (seeds.isStandard()) {
-            // Half of the steps check a response, unless their request fails or is partial.
-            assertThat(checkCount).isGreaterThan(seeds.count() * PlainWorkload.STEPS * 45 / 100);
+            for (Check check : Check.values()) {
+                assertThat((long) counts.getOrDefault(check, 0))
+                        .as("%s in %s", check, counts)
+                        .isGreaterThan(MIN_CHECKS_PER_SEED * seeds.count());
+            }
         }
     }
 
     @Test
-    @Tag("ci")
     void plainRequestsActOnOneMap() {
-        run(CI_SEEDS);
+        run(FIRST_SEEDS);
+    }
+
+    @Test
+    @Tag("ci")
+    void plainRequestsActOnOneMapForMoreSeeds() {
+        run(FIRST_SEEDS.nextRangeEndingAt(40));
     }
 
     @Test
     @Tag("long")
     @Tag("ordinary-seeds")
     void plainRequestsActOnOneMapForManySeeds() {
-        run(Seeds.fromPropertyOrFirst(300));
+        run(Seeds.fromPropertyOrFirst(1_000));
+    }
+
+    @Test
+    void theManualListsExactlyTheOraclesExceptions() throws IOException {
+        List<String> manual =
+                Files.readAllLines(
+                        Path.of(System.getProperty("coterie.root"), "docs/consistency.md"));
+        Pattern bold = Pattern.compile("\\*\\*(.+?)[.:]?\\*\\*");
+        assertThat(
+                        manual.stream()
+                                .dropWhile(line -> !line.equals("## Exceptions"))
+                                .skip(1)
+                                .takeWhile(line -> !line.startsWith("## "))
+                                .flatMap(line -> bold.matcher(line).results())
+                                .map(title -> title.group(1)))
+                .containsExactlyInAnyOrderElementsOf(
+                        Stream.of(Exemption.values()).map(exemption -> exemption.title).toList());
     }
 
     @Tag("ci")
@@ -51,8 +103,8 @@ class PlainSimulationTest {
     void plantedFaultIsDetected(Fault fault) {
         ExposingSeed.find(
                 "plain." + fault,
-                12,
-                seed -> !new PlainWorkload(seed, fault).run().isEmpty(),
+                400,
+                seed -> new PlainWorkload(seed, fault).run().isPresent(),
                 seed -> assertThat(new PlainWorkload(seed, Fault.NONE).run()).isEmpty());
     }
 }

@@ -14,22 +14,16 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.api.StrongStatus;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.ClockStatus;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.safety.ClusterSafety;
-import coterie.replication.safety.MemberSafety;
 import coterie.replication.safety.Verdict;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.PendingRepair;
-import coterie.storage.StorageEngine;
-import coterie.storage.testkit.SimulatedShard;
 import coterie.storage.version.Content;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,24 +55,6 @@ final class SafetyCheck extends TwoRegions {
     }
 
     private record Written(Key key, boolean isStrong, long atNanos) {}
-
-    private record Report(
-            boolean ready,
-            Health health,
-            boolean full,
-            Set<Integer> stoppedPartitions,
-            boolean hasCorruptShard,
-            long unrepairedRows,
-            long losses,
-            long divergedUpdates,
-            boolean hasHints,
-            Map<String, Set<Integer>> unverified,
-            StrongStatus strong,
-            List<String> awaitedMembers,
-            ClockStatus clock,
-            LagReport lag,
-            Map<String, Set<Integer>> uncopied)
-            implements MemberSafety {}
 
     private final List<Written> writes = new ArrayList<>();
     Omission omission = Omission.NONE;
@@ -160,7 +136,7 @@ final class SafetyCheck extends TwoRegions {
         ClusterMetadata metadata = cluster.processes().getFirst().node().metadata();
         SortedMap<NodeId, ClusterSafety.Response> responses = new TreeMap<>();
         for (Machine machine : cluster.machines()) {
-            Report report = machine.process() == null ? null : report(machine);
+            SimulatedReport report = machine.process() == null ? null : report(machine);
             ReplicaState state = report == null ? ReplicaState.UNREACHABLE : ReplicaState.OK;
             responses.put(machine.id(), new ClusterSafety.Response(state, report, Health.HEALTHY));
         }
@@ -198,7 +174,7 @@ final class SafetyCheck extends TwoRegions {
                 .toList();
     }
 
-    private Report report(Machine machine) {
+    private SimulatedReport report(Machine machine) {
         Node node = node(machine);
         Map<String, Set<Integer>> uncopied = new TreeMap<>();
         if (omission != Omission.RAISED_N) {
@@ -211,28 +187,7 @@ final class SafetyCheck extends TwoRegions {
                                     }));
         }
         LagReport lag = (LagReport) await(listener -> node.repair().reportLag(listener::accept));
-        List<StorageEngine> engines =
-                machine.process().shards().stream()
-                        .<StorageEngine>map(SimulatedShard::engine)
-                        .toList();
-        List<PendingRepair> repairs = new ArrayList<>();
-        engines.forEach(engine -> repairs.addAll(engine.pendingRepairs().keySet()));
-        return new Report(
-                true,
-                node.healthOf(machine.id()),
-                engines.stream().anyMatch(StorageEngine::isFull),
-                Set.of(),
-                engines.stream().anyMatch(StorageEngine::isStopped),
-                node.repair().scrubStatus().unrepaired()
-                        + node.repair().scrubStatus().lost().count(),
-                node.repair().scrubStatus().lost().count(),
-                0,
-                engines.stream().anyMatch(engine -> !engine.hintBacklogs().isEmpty()),
-                MemberSafety.unverifiedBy(machine.id(), repairs),
-                node.strongKeys().strongStatus(),
-                node.membersAwaitedForRollbackCheck().stream().map(NodeId::value).toList(),
-                ClockStatus.HEALTHY,
-                omission == Omission.LAG ? LagReport.UNKNOWN : lag,
-                uncopied);
+        return SimulatedReport.of(
+                machine.process(), omission == Omission.LAG ? LagReport.UNKNOWN : lag, uncopied);
     }
 }

@@ -1,0 +1,591 @@
+package coterie.simulator.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.KeyWrite;
+import coterie.replication.api.ListOutcome;
+import coterie.replication.api.ListRequest;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.RangeOutcome;
+import coterie.replication.api.RangeRequest;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.quorum.PrefixDelete;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.Partitioner;
+import coterie.ring.Target;
+import coterie.simulator.cluster.PlainOracle.Check;
+import coterie.simulator.cluster.PlainOracle.Violated;
+import coterie.simulator.cluster.PlainRequest.Setting;
+import coterie.simulator.cluster.PlainWrite.Intent;
+import coterie.simulator.cluster.PlainWrite.Kind;
+import coterie.storage.KeyRange;
+import coterie.storage.map.MapEntry;
+import coterie.storage.map.MapUpdate;
+import coterie.storage.version.Siblings;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client that sends no context, and one request at a time, each through any node. It tells the
+ * {@link PlainOracle} the outcomes.
+ */
+final class PlainClient {
+    private static final String BUCKET = PlainDraw.BUCKET;
+    private static final int KEYS_IN_USE = 10;
+    private static final int INITIAL_KEYS = 30;
+    private static final int PAGE_KEYS = 20;
+    private static final int DELETE_PAGE_KEYS = 3;
+    private static final long TIMEOUT_NANOS = 1_500 * Scenario.MILLIS;
+    private static final long STALE_NANOS = 1_000 * Scenario.MILLIS;
+
+    /** Longer than a timeout on a node that is paused again and again. */
+    private static final long RESPONSE_LIMIT_MILLIS = 60_000;
+
+    private static final String NO_RESPONSE = "no response";
+
+    /** A bug that the client plants by sending equivalent requests. */
+    enum Fault {
+        NONE,
+        DELETES_WHAT_ONE_REPLICA_HAS,
+        LISTS_ONE_REPLICA,
+        PREFIX_DELETE_READS_ONE_REPLICA,
+        TOUCH_REWRITES_VALUE
+    }
+
+    private record Response(PlainRequest request, Object outcome) {}
+
+    private final PlainDraw draw;
+    private final PlainTimeline timeline;
+    private final PlainOracle oracle;
+    private final SplittableRandom random;
+    private final Fault fault;
+    private final List<Key> keysInUse = new ArrayList<>();
+    private int keyIndex;
+    private int nameCount;
+
+    PlainClient(
+            PlainDraw draw,
+            PlainTimeline timeline,
+            PlainOracle oracle,
+            SplittableRandom random,
+            Fault fault) {
+        this.draw = draw;
+        this.timeline = timeline;
+        this.oracle = oracle;
+        this.random = random;
+        this.fault = fault;
+    }
+
+    void writeInitialKeys() {
+        for (int i = 0; i < INITIAL_KEYS; i++) {
+            Key key = newKey();
+            write(
+                    PlainDraw.pick(random, timeline.cluster.servingProcesses()),
+                    key,
+                    isMap(key) ? Kind.ADD : Kind.PUT);
+            if (i < KEYS_IN_USE) {
+                keysInUse.add(key);
+            }
+        }
+    }
+
+    private static boolean isMap(Key key) {
+        return key.bytes()[0] == 'm';
+    }
+
+    private Key newKey() {
+        String type = draw.allowsMaps() && random.nextInt(5) == 0 ? "m" : "k";
+        return Key.of(BUCKET, (type + random.nextInt(10) + "-" + nameCount++).getBytes(UTF_8));
+    }
+
+    void step() {
+        List<SimulatedProcess> processes = timeline.cluster.servingProcesses();
+        if (processes.isEmpty()) {
+            return;
+        }
+        // A node that has just returned is the most likely to be stale.
+        List<SimulatedProcess> returned =
+                processes.stream()
+                        .filter(other -> other.stalledUntilNanos() <= timeline.now())
+                        .filter(other ->
+                                timeline.isDisturbedSince(
+                                        other.self(), timeline.now() - STALE_NANOS))
+                        .toList();
+        SimulatedProcess process =
+                PlainDraw.pick(
+                        random,
+                        returned.isEmpty() || random.nextInt(4) == 0 ? processes : returned);
+        // Staying with a key lets a request overtake the replication of the previous write.
+        keyIndex = random.nextBoolean() ? keyIndex : random.nextInt(KEYS_IN_USE);
+        Key key = keysInUse.get(keyIndex);
+        oracle.writes(key).forEach(PlainWrite::checkHints);
+        boolean isMap = isMap(key);
+        // Older versions touch a value by writing it again.
+        boolean canTouch = !isMap && process.node().metadata().supports(ClusterVersion.V0_5);
+        switch (random.nextInt(draw.scans() ? 12 : 10)) {
+            case 0 -> write(process, key, isMap ? Kind.ADD : Kind.PUT);
+            case 1, 2, 3 -> write(process, key, isMap ? Kind.ADD : Kind.OVERWRITE);
+            case 4 -> write(process, key, Kind.DELETE);
+            case 5, 6 -> {
+                if (canTouch && random.nextBoolean()) {
+                    raceWithTouch(process, PlainDraw.pick(random, processes), key);
+                } else {
+                    write(process, key, isMap ? Kind.REMOVE : canTouch ? Kind.TOUCH : Kind.DELETE);
+                }
+            }
+            case 10, 11 -> {
+                switch (random.nextInt(4)) {
+                    case 0 -> deletePrefix(process, Arrays.copyOf(key.bytes(), 2));
+                    case 1 -> list(process);
+                    default -> readRange(process, key);
+                }
+            }
+            default -> read(process, key);
+        }
+        if (returned.contains(process) || (draw.scans() && random.nextInt(8) == 0)) {
+            readAllReplicas(PlainDraw.pick(random, processes), key);
+        }
+        // A key that is left alone keeps any damage for the final check. After an unknown outcome,
+        // less can be expected of a key.
+        boolean isCertain =
+                oracle.writes(key).stream()
+                        .allMatch(write -> write.isAcknowledged() || write.is(Kind.TOUCH));
+        if (random.nextInt(isCertain ? 8 : 3) == 0) {
+            keysInUse.set(
+                    keyIndex,
+                    !isCertain || (draw.addsKeys() && random.nextBoolean())
+                            ? newKey()
+                            : PlainDraw.pick(random, oracle.keys()));
+        }
+    }
+
+    private Intent drawIntent(SimulatedProcess process, Key key, Kind kind) {
+        // The HTTP layer, which is not simulated, turns the bucket's time to live into an expiry.
+        long ttlMillis =
+                switch (kind) {
+                    case PUT, OVERWRITE -> process.node().metadata().bucket(BUCKET).ttlMillis();
+                    case TOUCH -> random.nextLong(PlainDraw.DAY_MILLIS, 2 * PlainDraw.DAY_MILLIS);
+                    case DELETE, ADD, REMOVE -> 0;
+                };
+        String name =
+                switch (kind) {
+                    case PUT, OVERWRITE, ADD -> "v" + nameCount++;
+                    case REMOVE ->
+                            oracle.writes(key).reversed().stream()
+                                    .filter(PlainWrite::hasValue)
+                                    .skip(random.nextInt(2))
+                                    .map(write -> write.intent.name())
+                                    .findFirst()
+                                    .orElse("none");
+                    case DELETE, TOUCH -> "";
+                };
+        return new Intent(
+                key,
+                kind,
+                name,
+                ttlMillis == 0 ? Value.NEVER : timeline.wallMillis() + ttlMillis,
+                draw.lowersW() && random.nextInt(10) == 0);
+    }
+
+    private static KeyWrite action(Intent intent) {
+        List<MapEntry> element = List.of(MapEntry.element("set", intent.name()));
+        return switch (intent.kind()) {
+            case PUT, OVERWRITE ->
+                    new KeyWrite.Store(
+                            NamedValues.create(intent.name(), 0).expiringAt(intent.expiry()));
+            case DELETE -> KeyWrite.Store.DELETE;
+            case TOUCH -> new KeyWrite.Touch(intent.expiry());
+            case ADD ->
+                    new KeyWrite.UpdateMap(new MapUpdate(element, List.of(), List.of(), 1 << 20));
+            case REMOVE ->
+                    new KeyWrite.UpdateMap(new MapUpdate(List.of(), element, List.of(), 1 << 20));
+        };
+    }
+
+    private Supplier<Response> sendWrite(SimulatedProcess process, Intent intent) {
+        PutRequest put =
+                new PutRequest(
+                        intent.key(),
+                        action(intent),
+                        null,
+                        null,
+                        null,
+                        intent.lowersW() ? ReplicaCount.Symbolic.ONE : null,
+                        null,
+                        TIMEOUT_NANOS,
+                        null);
+        return send(
+                process,
+                null,
+                (store, listener) -> {
+                    if (intent.kind() == Kind.DELETE
+                            && fault == Fault.DELETES_WHAT_ONE_REPLICA_HAS) {
+                        readThenPut(store, put, ReplicaCount.Symbolic.ONE, listener);
+                    } else if (intent.kind() == Kind.TOUCH && fault == Fault.TOUCH_REWRITES_VALUE) {
+                        readThenPut(store, put, ReplicaCount.Symbolic.ALL, listener);
+                    } else {
+                        store.put(
+                                intent.kind() == Kind.OVERWRITE ? put.withOverwrite(true) : put,
+                                listener::accept);
+                    }
+                });
+    }
+
+    /** Plants a fault. */
+    private static void readThenPut(
+            KeyValueStore store, PutRequest put, ReplicaCount r, Consumer<Object> listener) {
+        store.get(
+                new GetRequest(put.key(), null, null, r, null, TIMEOUT_NANOS),
+                outcome -> {
+                    if (!(outcome instanceof ReadOutcome.Read read)) {
+                        listener.accept(NO_RESPONSE);
+                        return;
+                    }
+                    Value value =
+                            put.action() instanceof KeyWrite.Touch(long expiry)
+                                    ? read.siblings().onlyContent(expiry)
+                                    : Tombstone.TOMBSTONE;
+                    if (value == null) {
+                        listener.accept(new WriteOutcome.NotTouched(read));
+                    } else {
+                        store.put(
+                                put.withAction(new KeyWrite.Store(value))
+                                        .withContext(
+                                                read.siblings().context(),
+                                                read.latestWriteMillis()),
+                                listener::accept);
+                    }
+                });
+    }
+
+    private void write(SimulatedProcess process, Key key, Kind kind) {
+        Intent intent = drawIntent(process, key, kind);
+        Response response = sendWrite(process, intent).get();
+        recordWrite(intent, response, false);
+        // A fallback cannot coordinate the update of a map.
+        if ((kind != Kind.ADD && kind != Kind.REMOVE) || response.request.hasVerifiedPrimary(key)) {
+            oracle.checkAvailable(
+                    key,
+                    response.request,
+                    setting ->
+                            kind == Kind.TOUCH || kind == Kind.REMOVE
+                                    ? Math.max(setting.r(), setting.w())
+                                    : setting.w(),
+                    response.outcome);
+        }
+        if (response.outcome instanceof WriteOutcome.NotTouched(ReadOutcome.Read read)) {
+            checkRead(key, response.request, read);
+            if (!read.siblings().isAbsent() && read.siblings().values().size() == 1) {
+                throw new Violated(Check.AVAILABLE, key, "was not touched");
+            }
+        }
+    }
+
+    private void recordWrite(Intent intent, Response response, boolean isPartial) {
+        log(intent.key(), intent, response);
+        switch (response.outcome) {
+            case WriteOutcome.Written written ->
+                    oracle.recordWrite(
+                            intent,
+                            response.request,
+                            written.receipt(),
+                            isPartial || written.isPartial());
+            case WriteOutcome.Rejected rejected ->
+                    throw new Violated(Check.AVAILABLE, intent.key(), "got " + rejected);
+            case WriteOutcome outcome when ResponseChecker.meansNotApplied(outcome) -> {}
+            default -> oracle.recordWrite(intent, response.request, null, false);
+        }
+    }
+
+    /** In either order, the other request decides the value. Only its expiry is unknown. */
+    private void raceWithTouch(SimulatedProcess toucher, SimulatedProcess writer, Key key) {
+        Intent touch = drawIntent(toucher, key, Kind.TOUCH);
+        Supplier<Response> pending = sendWrite(toucher, touch);
+        timeline.advance(random.nextLong(5));
+        write(writer, key, random.nextBoolean() ? Kind.OVERWRITE : Kind.DELETE);
+        Response response = pending.get();
+        log(key, "concurrent " + touch, response);
+        oracle.recordWrite(touch, response.request, null, false);
+    }
+
+    private Response get(
+            SimulatedProcess process,
+            Key key,
+            @Nullable ReplicaCount r,
+            Quorum.@Nullable Kind kind) {
+        GetRequest get = new GetRequest(key, null, null, r, kind, TIMEOUT_NANOS);
+        Response response =
+                send(process, kind, (store, listener) -> store.get(get, listener::accept)).get();
+        log(key, kind == null ? "GET" : kind + " GET", response);
+        return response;
+    }
+
+    private void read(SimulatedProcess process, Key key) {
+        Response response =
+                get(process, key, null, random.nextInt(3) == 0 ? Quorum.Kind.STRICT : null);
+        oracle.checkAvailable(key, response.request, Setting::r, response.outcome);
+        if (response.outcome instanceof ReadOutcome.Read read) {
+            checkRead(key, response.request, read);
+        }
+    }
+
+    /** Whatever the bucket's r, this shows what a write has missed before the next one hides it. */
+    private void readAllReplicas(SimulatedProcess process, Key key) {
+        if (timeline.cluster.network().isPartitioned()) {
+            return;
+        }
+        Response response = get(process, key, ReplicaCount.Symbolic.ALL, Quorum.Kind.STRICT);
+        if (response.outcome instanceof ReadOutcome.Read read) {
+            oracle.checkReadOfAll(key, response.request, read.siblings());
+        }
+    }
+
+    private void checkRead(Key key, PlainRequest request, ReadOutcome.Read read) {
+        oracle.checkRead(
+                key,
+                request,
+                read.siblings(),
+                !read.receipt().replicas().stream().allMatch(Target::isPrimary));
+    }
+
+    /** Reads at the bucket's r first, because a read of all replicas repairs them. */
+    void readAfterHealing(Key key) {
+        for (ReplicaCount r : Arrays.asList(null, ReplicaCount.Symbolic.ALL)) {
+            Response response =
+                    get(PlainDraw.pick(random, timeline.cluster.servingProcesses()), key, r, null);
+            if (!(response.outcome instanceof ReadOutcome.Read read)) {
+                throw new Violated(Check.HEALED, key, "got " + response.outcome);
+            }
+            oracle.checkHealed(key, response.request, read.siblings());
+        }
+    }
+
+    private void readRange(SimulatedProcess process, Key sample) {
+        Partitioner partitioner = timeline.cluster.partitioner();
+        KeyRange keys =
+                new KeyRange(BUCKET, partitioner.of(sample), new byte[0], null, null, false);
+        RangeRequest range =
+                new RangeRequest(keys, PAGE_KEYS, RangeRequest.MAX_BYTES, null, TIMEOUT_NANOS);
+        Response response =
+                send(process, null, (store, listener) -> store.range(range, listener::accept))
+                        .get();
+        if (response.outcome instanceof RangeOutcome.Page page && !page.coverage().isPartial()) {
+            Map<Key, ReadOutcome.Read> reads = new TreeMap<>();
+            page.entries().forEach(entry -> reads.put(entry.key(), entry.ordinaryValue()));
+            for (Key key : keysOfPage(keys.prefix(), null, page.next())) {
+                if (partitioner.of(key).equals(keys.partition())) {
+                    ReadOutcome.Read read = reads.get(key);
+                    log(
+                            key,
+                            "range read",
+                            new Response(response.request, read == null ? "absent" : read));
+                    oracle.checkRead(
+                            key,
+                            response.request,
+                            read == null ? Siblings.NONE : read.siblings(),
+                            false);
+                }
+            }
+        }
+    }
+
+    private List<Key> keysOfPage(byte[] prefix, byte @Nullable [] after, byte @Nullable [] last) {
+        return oracle.keys().stream()
+                .filter(key -> Arrays.equals(Arrays.copyOf(key.bytes(), prefix.length), prefix))
+                .filter(key -> after == null || Arrays.compare(key.bytes(), after) > 0)
+                .filter(key -> last == null || Arrays.compare(key.bytes(), last) <= 0)
+                .toList();
+    }
+
+    private void checkListed(Key key, PlainRequest request, boolean isListed) {
+        log(key, "listing", new Response(request, isListed ? "present" : "absent"));
+        oracle.checkListed(key, request, isListed);
+    }
+
+    private static boolean contains(ListOutcome.Listed page, Key key) {
+        return page.keys().stream().anyMatch(name -> Arrays.equals(name, key.bytes()));
+    }
+
+    private void list(SimulatedProcess process) {
+        ReplicaCount r = fault == Fault.LISTS_ONE_REPLICA ? ReplicaCount.Symbolic.ONE : null;
+        byte[] after = null;
+        do {
+            ListRequest list =
+                    new ListRequest(BUCKET, new byte[0], after, PAGE_KEYS, r, null, TIMEOUT_NANOS);
+            Response response =
+                    send(process, null, (store, listener) -> store.list(list, listener::accept))
+                            .get();
+            if (!(response.outcome instanceof ListOutcome.Listed page) || page.isPartial()) {
+                return;
+            }
+            for (Key key : keysOfPage(list.prefix(), after, page.next())) {
+                checkListed(key, response.request, contains(page, key));
+            }
+            after = page.next();
+        } while (after != null);
+    }
+
+    /** A key that a prefix delete skips must be absent. */
+    private void deletePrefix(SimulatedProcess process, byte[] prefix) {
+        ReplicaCount r =
+                fault == Fault.PREFIX_DELETE_READS_ONE_REPLICA ? ReplicaCount.Symbolic.ONE : null;
+        RecordingStore store = new RecordingStore(process.node().ordinaryKeys(), new TreeMap<>());
+        byte[] after = null;
+        do {
+            ListRequest list =
+                    new ListRequest(
+                            BUCKET, prefix, after, DELETE_PAGE_KEYS, r, null, TIMEOUT_NANOS);
+            PrefixDelete delete =
+                    new PrefixDelete.Ordinary(store, process.node(), timeline::now, list, null);
+            Response listing =
+                    send(process, null, (_, listener) -> delete.list(listener::accept)).get();
+            if (!(listing.outcome instanceof ListOutcome.Listed page)) {
+                return;
+            }
+            for (Key key : keysOfPage(prefix, after, page.next())) {
+                Response response =
+                        contains(page, key)
+                                ? send(
+                                                process,
+                                                null,
+                                                (_, listener) ->
+                                                        delete.delete(
+                                                                key,
+                                                                page.coverage(),
+                                                                TIMEOUT_NANOS,
+                                                                listener::accept))
+                                        .get()
+                                : new Response(
+                                        listing.request,
+                                        new PrefixDelete.Done(false, page.coverage()));
+                log(key, "prefix delete", response);
+                boolean isClean =
+                        response.outcome instanceof PrefixDelete.Done done
+                                && !done.coverage().isPartial();
+                if (store.outcomes.containsKey(key)) {
+                    recordWrite(
+                            Intent.delete(key),
+                            new Response(response.request, store.outcomes.get(key)),
+                            !isClean);
+                } else if (isClean) {
+                    oracle.checkListed(key, response.request, false);
+                }
+            }
+            after = page.next();
+        } while (after != null);
+    }
+
+    /** Keeps the outcomes of writes, because a prefix delete does not return their receipts. */
+    private record RecordingStore(KeyValueStore store, Map<Key, Object> outcomes)
+            implements KeyValueStore {
+        @Override
+        public void put(PutRequest request, Consumer<WriteOutcome> listener) {
+            outcomes.put(request.key(), NO_RESPONSE);
+            store.put(
+                    request,
+                    outcome -> {
+                        outcomes.put(request.key(), outcome);
+                        listener.accept(outcome);
+                    });
+        }
+
+        @Override
+        public void get(GetRequest request, Consumer<ReadOutcome> listener) {
+            store.get(request, listener);
+        }
+
+        @Override
+        public void readReplica(
+                Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener) {
+            store.readReplica(key, member, timeoutNanos, listener);
+        }
+
+        @Override
+        public void list(ListRequest request, Consumer<ListOutcome> listener) {
+            store.list(request, listener);
+        }
+
+        @Override
+        public void range(RangeRequest request, Consumer<RangeOutcome> listener) {
+            store.range(request, listener);
+        }
+    }
+
+    /** Starts a request. The supplier waits for its response. */
+    private Supplier<Response> send(
+            SimulatedProcess process,
+            Quorum.@Nullable Kind kind,
+            BiConsumer<KeyValueStore, Consumer<Object>> request) {
+        long startNanos = timeline.now();
+        ClusterMetadata known = process.node().metadata();
+        List<NodeId> verified =
+                timeline.cluster.processes().stream()
+                        .filter(other -> other.node().isVerified())
+                        .map(SimulatedProcess::self)
+                        .toList();
+        List<Object> outcomes = new ArrayList<>();
+        request.accept(process.node().ordinaryKeys(), outcomes::add);
+        return () -> {
+            if (!timeline.await(
+                    RESPONSE_LIMIT_MILLIS, () -> !outcomes.isEmpty() || !process.isAlive())) {
+                throw new Violated(Check.AVAILABLE, null, process.self() + " does not respond");
+            }
+            List<ClusterMetadata> states = new ArrayList<>(timeline.statesSince(startNanos));
+            states.addFirst(known);
+            boolean isOutdated =
+                    !timeline.isCalm(process.self(), startNanos)
+                            && !PlainTimeline.hasSameRingAndBucket(known, timeline.metadata());
+            return new Response(
+                    new PlainRequest(
+                            process.self(), startNanos, states, verified, isOutdated, kind),
+                    outcomes.isEmpty() ? NO_RESPONSE : outcomes.getFirst());
+        };
+    }
+
+    private void log(Key key, Object description, Response response) {
+        PlainRequest request = response.request;
+        timeline.record(
+                key,
+                () ->
+                        "  %s through %s%s since %s ms: %s"
+                                .formatted(
+                                        description,
+                                        request.isOutdated() ? "outdated " : "",
+                                        request.node(),
+                                        request.startNanos() / Scenario.MILLIS,
+                                        describe(response.outcome)));
+    }
+
+    private static String describe(Object outcome) {
+        return switch (outcome) {
+            case WriteOutcome.Written written ->
+                    (written.isPartial() ? "partial, " : "")
+                            + "written to "
+                            + written.receipt().replicas();
+            case WriteOutcome.NotTouched(ReadOutcome.Read read) -> describe(read);
+            case ReadOutcome.Read read ->
+                    PlainOracle.values(read.siblings()).keySet()
+                            + " from "
+                            + read.receipt().replicas();
+            default -> outcome.toString();
+        };
+    }
+}

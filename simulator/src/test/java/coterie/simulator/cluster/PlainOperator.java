@@ -1,0 +1,226 @@
+package coterie.simulator.cluster;
+
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.BucketProperties.Name;
+import coterie.replication.membership.ProposalResult;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.Command;
+import coterie.ring.Membership;
+import coterie.ring.NodeId;
+import coterie.simulator.cluster.PlainOperator.Action;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+
+/** Injects the faults, and takes the actions, that a {@link PlainDraw} has chosen. */
+final class PlainOperator {
+    private static final long TIMEOUT_MILLIS = 5_000;
+
+    /** A fault must end by itself, and tell the timeline which nodes it disturbs. */
+    @SuppressWarnings("ImmutableEnumChecker") // the tasks have no state
+    enum Action {
+        CRASH(60, PlainOperator::crash),
+        RESTART(30, PlainOperator::restart),
+        PAUSE(15, PlainOperator::pause),
+        PARTITION(30, PlainOperator::partition),
+        REPLACE_DISK(25, PlainOperator::replaceDisk),
+        CHANGE_RING(40, PlainOperator::startRingChanges),
+        CHANGE_N(55, operator -> operator.change(Name.N)),
+        CHANGE_R(20, operator -> operator.change(Name.R)),
+        CHANGE_W(30, operator -> operator.change(Name.W)),
+        CHANGE_QUORUM(15, operator -> operator.change(Name.QUORUM)),
+        CHANGE_CONFLICT(15, operator -> operator.change(Name.CONFLICT)),
+        CHANGE_TTL(10, operator -> operator.change(Name.TTL));
+
+        final int percentOfSeeds;
+        private final Consumer<PlainOperator> task;
+
+        Action(int percentOfSeeds, Consumer<PlainOperator> task) {
+            this.percentOfSeeds = percentOfSeeds;
+            this.task = task;
+        }
+    }
+
+    private final PlainDraw draw;
+    private final PlainTimeline timeline;
+    private final SimulatedCluster cluster;
+    private final SplittableRandom random;
+    private final SimulatedOperator ringOperator;
+    private final List<Action> actions;
+    private boolean isResting;
+
+    PlainOperator(PlainDraw draw, PlainTimeline timeline, SplittableRandom random) {
+        this.draw = draw;
+        this.timeline = timeline;
+        this.cluster = timeline.cluster;
+        this.random = random;
+        this.ringOperator = new SimulatedOperator(cluster, random.split());
+        this.actions = new ArrayList<>(draw.actions());
+    }
+
+    /** Returns whether every node has the drawn properties. */
+    boolean configureBucket() {
+        return draw.bucket().equals(BucketProperties.DEFAULT) || set(draw.bucket());
+    }
+
+    private boolean set(BucketProperties properties) {
+        List<Boolean> results = new ArrayList<>();
+        send(new Command.SetBucket(PlainDraw.BUCKET, properties), results::add);
+        return timeline.await(2 * TIMEOUT_MILLIS, () -> !results.isEmpty()) && results.getFirst();
+    }
+
+    void start(long durationMillis) {
+        if (draw.scenario().churn().versions().upgradesMidway()) {
+            timeline.after(random.nextLong(durationMillis), cluster::upgrade);
+        }
+        actLater();
+    }
+
+    private void actLater() {
+        timeline.after(
+                drawMillis(1_500),
+                () -> {
+                    if (!cluster.isHealing() && !actions.isEmpty()) {
+                        if (!isResting) {
+                            PlainDraw.pick(random, actions).task.accept(this);
+                        }
+                        actLater();
+                    }
+                });
+    }
+
+    /** Some pauses and outages are so long that requests must succeed, and changes can end. */
+    private long drawMillis(long usualLimit) {
+        return random.nextLong(1, usualLimit)
+                + (random.nextInt(8) == 0 ? PlainTimeline.CALM_MILLIS : 0);
+    }
+
+    /** Lets the time pass without new faults. */
+    void rest(long millis) {
+        isResting = true;
+        timeline.advance(millis);
+        isResting = false;
+    }
+
+    void heal() {
+        timeline.record("healing");
+        reconnect();
+        ringOperator.stop();
+        cluster.beginHealing();
+        cluster.machines().forEach(Machine::start);
+    }
+
+    /** Returns whether the ring changes have ended. */
+    boolean finishRingChanges() {
+        Membership membership = timeline.metadata().membership();
+        // The removal of a dead member is rejected while fewer than n members would remain.
+        if (membership.pendingChange() == null
+                && timeline.bucket().n() > BucketProperties.DEFAULT.n()
+                && membership.states().keySet().stream()
+                        .anyMatch(node -> cluster.machine(node).isDeclaredDead())) {
+            set(
+                    timeline.bucket()
+                            .patched(EnumSet.of(Name.N, Name.R, Name.W), BucketProperties.DEFAULT));
+        }
+        return ringOperator.isDone();
+    }
+
+    private Machine anyMachine() {
+        return PlainDraw.pick(random, cluster.machines());
+    }
+
+    private void startLater(Machine machine) {
+        timeline.after(drawMillis(2_500), machine::start);
+    }
+
+    private void crash() {
+        Machine machine = anyMachine();
+        machine.crash();
+        startLater(machine);
+    }
+
+    private void restart() {
+        Machine machine = anyMachine();
+        machine.stopCleanly(true, Scenario.MILLIS, () -> startLater(machine));
+    }
+
+    private void pause() {
+        SimulatedProcess process = anyMachine().process();
+        if (process != null && process.stalledUntilNanos() <= timeline.now()) {
+            long millis = random.nextLong(3_000);
+            timeline.record("pause " + process.self() + " for " + millis + " ms");
+            timeline.disturb(process.self(), millis);
+            process.suspend(millis * Scenario.MILLIS);
+        }
+    }
+
+    private void partition() {
+        List<NodeId> nodes = cluster.nodes();
+        if (nodes.size() > 1 && !cluster.network().isPartitioned()) {
+            new NetworkPartitions(cluster, random).split();
+            timeline.record(
+                    "block "
+                            + nodes.stream()
+                                    .flatMap(from ->
+                                            nodes.stream()
+                                                    .filter(to ->
+                                                            cluster.network().isBlocked(from, to))
+                                                    .map(to -> from + ">" + to))
+                                    .toList());
+            timeline.after(drawMillis(3_000), this::reconnect);
+        }
+    }
+
+    private void reconnect() {
+        if (cluster.network().isPartitioned()) {
+            timeline.record("reconnect");
+            cluster.network().heal();
+            cluster.nodes().forEach(node -> timeline.disturb(node, 0));
+        }
+    }
+
+    private void replaceDisk() {
+        Machine wiped = new DiskWipes(cluster, random).wipeRandomMachine();
+        if (wiped != null) {
+            startLater(wiped);
+        }
+    }
+
+    /** Joins, leaves, removals and replacements then follow each other. */
+    private void startRingChanges() {
+        actions.remove(Action.CHANGE_RING);
+        ringOperator.start();
+    }
+
+    private void change(Name name) {
+        BucketProperties current = timeline.bucket();
+        int n = name == Name.N ? PlainDraw.drawN(random) : current.n();
+        Set<Name> names = EnumSet.of(name);
+        if (Math.max(current.r().resolve(n), current.w().resolve(n)) > n) {
+            names.addAll(List.of(Name.R, Name.W));
+        }
+        Command.SetBucket set =
+                new Command.SetBucket(
+                        PlainDraw.BUCKET, current.patched(names, PlainDraw.properties(n, random)));
+        boolean patches = timeline.metadata().supports(ClusterVersion.V0_5) && random.nextBoolean();
+        send(patches ? new Command.PatchBucket(names, set) : set, _ -> {});
+    }
+
+    private void send(Command.OnBucket command, Consumer<Boolean> listener) {
+        if (!cluster.servingProcesses().isEmpty()) {
+            SimulatedProcess process = PlainDraw.pick(random, cluster.servingProcesses());
+            timeline.record("change the bucket through " + process.self());
+            process.node()
+                    .changeBucket(
+                            command,
+                            TIMEOUT_MILLIS * Scenario.MILLIS,
+                            (result, isPartial) ->
+                                    listener.accept(
+                                            result instanceof ProposalResult.Committed
+                                                    && !isPartial));
+        }
+    }
+}

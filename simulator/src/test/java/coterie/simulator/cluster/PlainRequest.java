@@ -1,0 +1,73 @@
+package coterie.simulator.cluster;
+
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Quorum;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.Ring;
+import coterie.simulator.cluster.PlainRequest.Setting;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The circumstances of a request that has ended.
+ *
+ * @param states the metadata that the node may have used, beginning with what it had at the start
+ * @param verifiedNodes the nodes that were running and not recovering at the start
+ * @param isOutdated whether a recent fault has kept the node from learning of a change
+ * @param kind the request's own kind of quorum, or null
+ */
+record PlainRequest(
+        NodeId node,
+        long startNanos,
+        List<ClusterMetadata> states,
+        List<NodeId> verifiedNodes,
+        boolean isOutdated,
+        Quorum.@Nullable Kind kind) {
+    /** A bucket's n, r and w in a ring. */
+    record Setting(int n, int r, int w) {
+        static Setting of(BucketProperties bucket, Ring ring) {
+            int n = Math.min(bucket.n(), ring.nonStandbyCount());
+            return new Setting(
+                    n, Math.min(n, bucket.r().resolve(n)), Math.min(n, bucket.w().resolve(n)));
+        }
+
+        boolean readsOverlap(Setting write) {
+            return n == write.n ? r + write.w > n : r + w > n && write.r + write.w > write.n;
+        }
+    }
+
+    Stream<BucketProperties> buckets() {
+        return states.stream().map(state -> state.bucket(PlainDraw.BUCKET));
+    }
+
+    List<Setting> settings() {
+        return states.stream()
+                .flatMap(state ->
+                        PlainTimeline.rings(state).stream()
+                                .map(ring -> Setting.of(state.bucket(PlainDraw.BUCKET), ring)))
+                .distinct()
+                .toList();
+    }
+
+    boolean hasVerifiedPrimary(Key key) {
+        return states.stream()
+                .allMatch(state ->
+                        PlainTimeline.primaries(
+                                        PlainTimeline.rings(state).getFirst(),
+                                        key,
+                                        state.bucket(PlainDraw.BUCKET).n())
+                                .stream()
+                                .anyMatch(verifiedNodes::contains));
+    }
+
+    boolean mayBeSloppy() {
+        return kind == null && buckets().anyMatch(bucket -> bucket.kind() == Quorum.Kind.SLOPPY);
+    }
+
+    boolean isSloppyAndOutdated() {
+        return isOutdated && mayBeSloppy();
+    }
+}

@@ -1,0 +1,183 @@
+package coterie.simulator.cluster;
+
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.QuorumReceipt;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.Ring;
+import coterie.ring.Target;
+import coterie.simulator.cluster.PlainRequest.Setting;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** A write that may have taken effect, and the {@link Exemption}s that apply to it. */
+final class PlainWrite {
+    enum Kind {
+        PUT,
+        OVERWRITE,
+        DELETE,
+        TOUCH,
+        ADD,
+        REMOVE
+    }
+
+    /** What the client asked for. The name is that of a value or a map's element, or empty. */
+    record Intent(Key key, Kind kind, String name, long expiry, boolean lowersW) {
+        static Intent delete(Key key) {
+            return new Intent(key, Kind.DELETE, "", Value.NEVER, false);
+        }
+
+        @Override
+        public String toString() {
+            return (kind + " " + name).strip()
+                    + (expiry == Value.NEVER ? "" : " until " + expiry)
+                    + (lowersW ? " with W = 1" : "");
+        }
+    }
+
+    final Intent intent;
+    final List<Setting> settings;
+    final long endNanos;
+
+    /** The later clean writes that had to find this one, and so replaced it or its expiry. */
+    final List<PlainWrite> successors = new ArrayList<>();
+
+    private final PlainTimeline timeline;
+    private final PlainRequest request;
+    private final boolean isAcknowledged;
+    private final Set<Exemption> exemptions = EnumSet.noneOf(Exemption.class);
+    private final List<Machine> fallbacks = new ArrayList<>();
+
+    /** The nodes of the receipt, or the primaries when the cluster was last safe. */
+    private List<NodeId> holders;
+
+    private long heldSinceNanos;
+    private int reviewedEventCount = -1;
+
+    /** The receipt is null if the outcome is unknown. */
+    PlainWrite(
+            PlainTimeline timeline,
+            Intent intent,
+            PlainRequest request,
+            @Nullable QuorumReceipt receipt) {
+        this.timeline = timeline;
+        this.intent = intent;
+        this.request = request;
+        this.settings = request.settings();
+        this.endNanos = timeline.now();
+        this.isAcknowledged = receipt != null;
+        this.heldSinceNanos = request.startNanos();
+        List<Target> replicas = receipt == null ? List.of() : receipt.replicas();
+        this.holders = replicas.stream().map(Target::node).toList();
+        for (Target target : replicas) {
+            if (!target.isPrimary()) {
+                fallbacks.add(timeline.cluster.machine(target.node()));
+                exemptions.add(Exemption.HINTED);
+            }
+        }
+        if (intent.lowersW) {
+            exemptions.add(Exemption.OWN_QUORUM);
+        }
+        if (request.isSloppyAndOutdated()) {
+            exemptions.add(Exemption.OUTDATED_NODE);
+        }
+    }
+
+    boolean is(Kind kind) {
+        return intent.kind == kind;
+    }
+
+    boolean hasValue() {
+        return is(Kind.PUT) || is(Kind.OVERWRITE) || is(Kind.ADD);
+    }
+
+    boolean isAcknowledged() {
+        return isAcknowledged;
+    }
+
+    /** Whether every request that overlaps this write must find it. */
+    boolean isBinding() {
+        review();
+        return isAcknowledged && exemptions.isEmpty();
+    }
+
+    /** Must be called between requests, because one in progress may have missed the hint. */
+    void checkHints() {
+        if (exemptions.contains(Exemption.HINTED)
+                && !hasLostCopy()
+                && fallbacks.stream().allMatch(machine -> machine.disks().hintCount() == 0)) {
+            exemptions.remove(Exemption.HINTED);
+        }
+    }
+
+    void onSafe() {
+        review();
+        exemptions.retainAll(EnumSet.of(Exemption.LOST_DISKS, Exemption.UNFINISHED_UPGRADE));
+        holders = timeline.cluster.primaries(intent.key, timeline.bucket().n());
+        heldSinceNanos = timeline.now();
+    }
+
+    boolean mayBeOutOfReach(PlainRequest read) {
+        return holders.stream()
+                .anyMatch(node ->
+                        !read.verifiedNodes().contains(node)
+                                || !timeline.isCalm(node, read.startNanos()));
+    }
+
+    boolean hasLostCopy() {
+        return holders.stream().anyMatch(this::hasLostDisk);
+    }
+
+    private boolean hasLostDisk(NodeId node) {
+        return timeline.cluster.machine(node).hasLostDataSince(heldSinceNanos);
+    }
+
+    private void review() {
+        if (reviewedEventCount == timeline.eventCount()) {
+            return;
+        }
+        reviewedEventCount = timeline.eventCount();
+        List<ClusterMetadata> states = timeline.statesSince(heldSinceNanos);
+        BucketProperties used = request.states().getFirst().bucket(PlainDraw.BUCKET);
+        for (ClusterMetadata state : states) {
+            BucketProperties bucket = state.bucket(PlainDraw.BUCKET);
+            if (!state.supports(ClusterVersion.LATEST)
+                    && (bucket.n() != used.n() || !bucket.w().equals(used.w()))) {
+                exemptions.add(Exemption.UNFINISHED_UPGRADE);
+            }
+        }
+        if (timeline.cluster.nodesIncludingRetired().stream().anyMatch(this::hasLostDisk)
+                && mayHaveLostAllCopies(states)) {
+            exemptions.add(Exemption.LOST_DISKS);
+        }
+    }
+
+    /** A holder that is not a primary throughout may have handed its copy to the lost disk. */
+    private boolean mayHaveLostAllCopies(List<ClusterMetadata> states) {
+        Set<NodeId> steady = new TreeSet<>(holders);
+        Set<NodeId> possible = new TreeSet<>(holders);
+        for (ClusterMetadata state : states) {
+            for (Ring ring : PlainTimeline.rings(state)) {
+                List<NodeId> primaries =
+                        PlainTimeline.primaries(
+                                ring, intent.key, state.bucket(PlainDraw.BUCKET).n());
+                steady.retainAll(primaries);
+                possible.addAll(primaries);
+            }
+        }
+        return steady.stream().allMatch(this::hasLostDisk)
+                && possible.stream().anyMatch(this::hasLostDisk);
+    }
+
+    @Override
+    public String toString() {
+        return intent + " at " + endNanos / Scenario.MILLIS + " ms";
+    }
+}
