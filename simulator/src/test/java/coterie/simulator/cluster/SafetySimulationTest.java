@@ -48,6 +48,7 @@ class SafetySimulationTest {
     private static SafetyCheck withOneCopyOfKeys(int count) {
         SafetyCheck check = new SafetyCheck(1, true);
         check.setN(check.home.getFirst(), 1);
+        check.awaitSafe(); // until the change ends, writes also go to the earlier replicas
         for (int i = 0; i < count; i++) {
             check.writeOrdinary(check.home.getFirst(), "k" + i, null);
         }
