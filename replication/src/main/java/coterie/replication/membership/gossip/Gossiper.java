@@ -98,6 +98,7 @@ public final class Gossiper {
                 applyRumours(ping.rumours());
                 recordLoad(from, ping.load());
                 replyToPing(from, ping);
+                pingIfDisconnected(from);
             }
             case Gossip.PingRequest request -> {
                 applyRumours(request.rumours());
@@ -120,6 +121,14 @@ public final class Gossiper {
                 prober.onRelayReply(from, relayed);
             }
             case Gossip.PushPullReply reply -> onPushPullReply(from, reply);
+        }
+    }
+
+    /** The reply to the first ping is lost if the member's own connection came up later. */
+    private void pingIfDisconnected(NodeId member) {
+        MemberLiveness liveness = livenessTable.get(member);
+        if (liveness != null && liveness.isDisconnected()) {
+            prober.pingNow(member);
         }
     }
 

@@ -229,4 +229,20 @@ class GossiperTest {
                 .forEach(found::add);
         return found.getLast();
     }
+
+    @Test
+    void pingFromADisconnectedMemberIsReturnedUntilItHasReplied() {
+        Gossiper gossiper = fixture.gossiper(3);
+        Gossip.Ping ping = new Gossip.Ping(7, Epoch.FIRST, 0, List.of(Rumour.alive(N2, 1)));
+        gossiper.onDisconnected(N2);
+        fixture.advanceTime(1);
+
+        gossiper.onMessage(N2, ping);
+        Gossip.Ping returned = fixture.lastSent(Gossip.Ping.class, N2);
+        gossiper.onMessage(N2, fixture.pongTo(returned));
+        assertThat(gossiper.isReachable(N2)).isTrue();
+
+        gossiper.onMessage(N2, ping);
+        assertThat(fixture.lastSent(Gossip.Ping.class, N2)).isSameAs(returned);
+    }
 }
