@@ -67,23 +67,14 @@ final class TranscriptFormatter {
             case WriteRequest.Replicate replicate -> of(replicate);
             case WriteRequest.DeliverHint deliver ->
                     "DeliverHint " + deliver.key() + " " + of(deliver.record().siblings());
-            case WriteRequest.ForwardWrite write ->
-                    "ForwardWrite "
-                            + write.key()
-                            + " "
-                            + NamedValues.nameOf(((KeyWrite.Store) write.action()).value())
-                            + contextSuffix(write.context())
-                            + ", N="
-                            + write.quorum().n()
-                            + " W="
-                            + write.quorum().count();
+            case WriteRequest.ForwardWrite write -> of(write);
             case PeerRequest.ListKeys list ->
                     "ListKeys " + list.bucket() + " of " + list.partition();
             case ReadRange range -> "ReadRange " + range.fetch().keys().bucket();
             case PeerReply.RangePage page -> "RangePage, " + page.rows().size();
-            case PeerRequest.Probe _ -> "Probe";
-            case PeerRequest.AcceptLoss _ -> "AcceptLoss";
-            case PeerRequest.IsCopied _ -> "IsCopied";
+
+            case PeerRequest.Probe _, PeerRequest.AcceptLoss _, PeerRequest.IsCopied _ ->
+                    message.getClass().getSimpleName();
             case ReportRequest report -> "Report " + report.topic();
             case RegisterRequest.AcceptorCall request ->
                     request.request().getClass().getSimpleName() + " " + request.key();
@@ -125,8 +116,11 @@ final class TranscriptFormatter {
             case ConsensusMessage consensus -> consensus.message().getClass().getSimpleName();
             case RingReport report -> "RingReport of epoch " + report.epoch();
             case LeaseGrant grant -> "LeaseGrant" + (grant.isGranted() ? "" : ", denied");
-            case ClockMessage _, HealthMessage _ -> message.getClass().getSimpleName();
-            case PositionReport _, WitnessRequest _, WitnessReply _ ->
+            case ClockMessage _,
+                    HealthMessage _,
+                    PositionReport _,
+                    WitnessRequest _,
+                    WitnessReply _ ->
                     message.getClass().getSimpleName();
             case RepairReply repair -> of(repair);
             case PeerReply.Refused rejected -> "Refused " + rejected.reason();
@@ -303,5 +297,17 @@ final class TranscriptFormatter {
 
     private String of(Actor actor) {
         return incarnationNames.getOrDefault(actor.incarnation(), "?") + "." + actor.firstCounter();
+    }
+
+    private String of(WriteRequest.ForwardWrite write) {
+        return "ForwardWrite "
+                + write.key()
+                + " "
+                + NamedValues.nameOf(((KeyWrite.Store) write.action()).value())
+                + contextSuffix(write.context())
+                + ", N="
+                + write.quorum().n()
+                + " W="
+                + write.quorum().count();
     }
 }

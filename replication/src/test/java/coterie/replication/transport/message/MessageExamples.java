@@ -202,12 +202,7 @@ final class MessageExamples {
                             quorumSpec(replicaCount, random),
                             timeoutMillis,
                             random.nextBoolean(),
-                            new WriteOptions(
-                                    null,
-                                    null,
-                                    null,
-                                    quorumSize(replicaCount, random),
-                                    random.nextBoolean()),
+                            writeOptions(replicaCount, random),
                             0);
             default ->
                     new PeerRequest.ListKeys(
@@ -420,5 +415,11 @@ final class MessageExamples {
                                 : null);
         return new PeerReply.RangePage(
                 id, epoch, List.of(row, row), random.nextBoolean(), random.nextBoolean());
+    }
+
+    /** Always has an R, so that the message has all its optional fields. */
+    private static WriteOptions writeOptions(int replicaCount, SplittableGenerator random) {
+        return new WriteOptions(
+                null, null, null, quorumSize(replicaCount, random), random.nextBoolean());
     }
 }
