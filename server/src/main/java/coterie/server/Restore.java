@@ -158,6 +158,9 @@ public final class Restore {
                                 oldMetadata.version())
                         .apply(new Command.NewGeneration(epoch))
                         .state();
+        for (BackupFile backup : byNode.values()) {
+            newMetadata = newMetadata.coveringDataOf(backup.metadata());
+        }
         if (newMetadata.supports(ClusterVersion.V0_5)) {
             long floor =
                     FencingFloor.after(

@@ -61,6 +61,14 @@ public record QuorumChange(
                 .allMatch(size -> first.overlap(size) >= second.overlap(size));
     }
 
+    /** A change that covers the earlier settings of both, and needs a new proof. */
+    public QuorumChange and(QuorumChange other) {
+        SortedMap<Integer, ReplicaCount> both = new TreeMap<>(earlierW);
+        other.earlierW.forEach(
+                (n, w) -> both.merge(n, w, (first, second) -> lower(first, second, n)));
+        return new QuorumChange(both, 0, removesBucket || other.removesBucket);
+    }
+
     public boolean isInProgress() {
         return !earlierW.isEmpty();
     }

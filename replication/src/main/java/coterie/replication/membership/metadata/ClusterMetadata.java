@@ -15,8 +15,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,6 +113,32 @@ public record ClusterMetadata(
                 credentials,
                 lease,
                 version.max(minimum));
+    }
+
+    /**
+     * Returns a copy for a cluster that is restored with data from the time of the older metadata.
+     * Each change of n or w since then is in progress again.
+     */
+    public ClusterMetadata coveringDataOf(ClusterMetadata older) {
+        if (!supports(ClusterVersion.V0_7)) {
+            return this; // no change of a bucket with keys has ended by itself
+        }
+        TreeMap<String, BucketProperties> changed = new TreeMap<>(buckets);
+        Set<String> names = new TreeSet<>(buckets.keySet());
+        names.addAll(older.buckets.keySet());
+        for (String name : names) {
+            BucketProperties bucket = bucket(name);
+            QuorumChange change =
+                    bucket.quorumChange().and(QuorumChange.between(older.bucket(name), bucket));
+            if (change.isInProgress()) {
+                changed.put(
+                        name,
+                        bucket.withQuorumChange(
+                                buckets.containsKey(name) ? change : change.removingBucket()));
+            }
+        }
+        return new ClusterMetadata(
+                membership, addresses, changed, id, strong, credentials, lease, version);
     }
 
     public CommandResult apply(Command command) {

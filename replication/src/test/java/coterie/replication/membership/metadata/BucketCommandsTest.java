@@ -153,4 +153,20 @@ class BucketCommandsTest {
                 .isSameAs(BucketProperties.DEFAULT);
         assertThat(after(UPGRADE, setN(5), remove, setN(3), BEGIN, CLEAR).overwrite()).isTrue();
     }
+
+    @Test
+    void restoringOlderDataReopensTheChangesSinceThen() {
+        ClusterMetadata unset =
+                ClusterMetadata.initial(Ring.initial(List.of(Member.of(new NodeId("n1"))), 8))
+                        .upgradedTo(ClusterVersion.V0_7);
+        ClusterMetadata one =
+                unset.apply(new Command.SetBucket("b", setN(1).properties(), true)).state();
+        ClusterMetadata five =
+                unset.apply(new Command.SetBucket("b", setN(5).properties(), true)).state();
+
+        assertThat(five.coveringDataOf(five)).isEqualTo(five);
+        assertThat(five.coveringDataOf(one).coveringDataOf(unset).bucket("b").earlierN().values())
+                .containsExactly(1, 3);
+        assertThat(unset.coveringDataOf(one).bucket("b").quorumChange().removesBucket()).isTrue();
+    }
 }
