@@ -1,5 +1,6 @@
 package coterie.replication;
 
+import coterie.consensus.LogSlot;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.metadata.ClusterMetadata;
@@ -120,8 +121,8 @@ final class BucketChange {
 
     /** Reports whether all members have completed the requests that used older metadata. */
     static void checkDrained(
-            ShardContext shard, MetadataLog log, long timeoutNanos, Consumer<Boolean> listener) {
-        new Check(shard, timeoutNanos, BucketChecks.DRAINED + log.nextSlot(), listener)
+            ShardContext shard, LogSlot nextSlot, long timeoutNanos, Consumer<Boolean> listener) {
+        new Check(shard, timeoutNanos, BucketChecks.DRAINED + nextSlot, listener)
                 .start(shard.rings().metadata());
     }
 

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
  * Serves a member's checks for a {@link BucketChange}. They travel as topics of reports, which an
  * older release rejects as unsupported.
  */
-record BucketChecks(Shards shards, MetadataLog log) implements MemberReportService.CheckHandler {
+final class BucketChecks implements MemberReportService.CheckHandler {
 
     /** With a slot: every shard uses the metadata of all earlier slots. */
     static final String APPLIED = "applied:";
@@ -41,6 +41,19 @@ record BucketChecks(Shards shards, MetadataLog log) implements MemberReportServi
     private static final Pattern SLOT_CHECK =
             Pattern.compile("(" + APPLIED + "|" + DRAINED + ")([0-9]{1,18})");
 
+    private final Shards shards;
+    private final MetadataLog log;
+
+    /** Remembered, because slow requests can make a drain outlast each check that asks for it. */
+    private long drainedSlot = -1;
+
+    private boolean isDraining;
+
+    BucketChecks(Shards shards, MetadataLog log) {
+        this.shards = shards;
+        this.log = log;
+    }
+
     @Override
     public boolean tryServe(NodeId from, String topic, Consumer<Report> listener) {
         Consumer<String> reply = text -> listener.accept(Report.of(text));
@@ -52,14 +65,32 @@ record BucketChecks(Shards shards, MetadataLog log) implements MemberReportServi
         if (!check.matches()) {
             return false;
         }
-        if (log.nextSlot().number() < Long.parseLong(check.group(2)) || !log.hasCapacity()) {
+        long slot = Long.parseLong(check.group(2));
+        if (log.nextSlot().number() < slot || !log.hasCapacity()) {
             log.catchUp(from);
             reply.accept(RETRY);
+        } else if (topic.startsWith(APPLIED)) {
+            log.onceDurable(() -> visitShards(0, false, () -> reply.accept(YES)));
+        } else if (slot <= drainedSlot) {
+            reply.accept(YES);
+        } else if (isDraining) {
+            reply.accept(RETRY);
         } else {
-            log.onceDurable(
-                    () -> visitShards(0, topic.startsWith(DRAINED), () -> reply.accept(YES)));
+            drain(() -> reply.accept(YES));
         }
         return true;
+    }
+
+    private void drain(Runnable onDone) {
+        long slot = log.nextSlot().number();
+        Runnable onDrained =
+                () -> {
+                    isDraining = false;
+                    drainedSlot = slot;
+                    onDone.run();
+                };
+        isDraining = true;
+        log.onceDurable(() -> visitShards(0, true, () -> shards.first().post(onDrained)));
     }
 
     /**

@@ -1,5 +1,6 @@
 package coterie.replication;
 
+import coterie.consensus.LogSlot;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
@@ -52,9 +53,9 @@ final class QuorumChangeDrain {
         isBusy = true;
         draining.putAll(goals);
         if (log == null || !metadata.supports(ClusterVersion.V0_5)) {
-            onRequestsChecked(true);
+            awaitHints(shard.environment().nanos());
         } else {
-            BucketChange.checkDrained(shard, log, TIMEOUT_NANOS, this::onRequestsChecked);
+            awaitRequests(log.nextSlot());
         }
     }
 
@@ -62,12 +63,20 @@ final class QuorumChangeDrain {
         return log != null && shard.rings().metadata().supports(ClusterVersion.V0_7);
     }
 
-    private void onRequestsChecked(boolean haveCompleted) {
-        if (haveCompleted) {
-            awaitHints(shard.environment().nanos());
-        } else {
-            shard.environment().schedule(TIMEOUT_NANOS, this::startAgain);
-        }
+    private void awaitRequests(LogSlot nextSlot) {
+        BucketChange.checkDrained(
+                shard,
+                nextSlot,
+                TIMEOUT_NANOS,
+                haveCompleted -> {
+                    if (haveCompleted) {
+                        awaitHints(shard.environment().nanos());
+                    } else if (draining.isEmpty()) {
+                        startAgain();
+                    } else {
+                        shard.environment().schedule(TIMEOUT_NANOS, () -> awaitRequests(nextSlot));
+                    }
+                });
     }
 
     private void awaitHints(long completedAtNanos) {

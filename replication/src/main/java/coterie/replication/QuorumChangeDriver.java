@@ -1,22 +1,24 @@
 package coterie.replication;
 
+import coterie.replication.api.QuorumChange;
 import coterie.replication.membership.MetadataLog;
-import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.ReplicaCountRaiser.Goal;
 import coterie.replication.shard.PeerCall;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.ShardMap;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Lets the leader end each change of a bucket's n or w, once every shard of every member has done
@@ -31,9 +33,6 @@ final class QuorumChangeDriver {
     private final ShardContext shard;
     private final MetadataLog log;
 
-    /** The buckets take turns, so that a large one delays no other. */
-    private String lastBucket = "";
-
     private boolean isBusy;
 
     QuorumChangeDriver(ShardContext shard, MetadataLog log) {
@@ -43,90 +42,86 @@ final class QuorumChangeDriver {
 
     void onMetadataChanged() {
         if (!isBusy) {
-            step();
+            beginTurn();
         }
     }
 
-    private void step() {
+    private void beginTurn() {
         ClusterMetadata metadata = shard.rings().metadata();
-        NavigableMap<String, Goal> goals = Goal.allIn(metadata);
-        isBusy = !goals.isEmpty() && metadata.supports(ClusterVersion.V0_7);
-        if (!isBusy) {
-            return;
-        }
-        if (!shard.self().equals(log.view().leader())) {
-            pause();
-            return;
-        }
-        lastBucket = Objects.requireNonNullElse(goals.higherKey(lastBucket), goals.firstKey());
-        long checkId = metadata.bucket(lastBucket).quorumChange().checkId();
-        if (checkId == 0) {
-            propose(
-                    new Command.BeginEmptinessCheck(
-                            lastBucket, shard.environment().random().nextLong() | 1));
-        } else {
-            askMembers(
-                    new Command.ClearEarlierN(lastBucket, checkId, shard.epoch()),
-                    shard.rings().readRing().members().stream().map(Member::id).iterator());
+        Set<String> buckets = Goal.allIn(metadata).keySet();
+        isBusy = !buckets.isEmpty() && metadata.supports(ClusterVersion.V0_7);
+        if (isBusy) {
+            visitNext(buckets.iterator());
         }
     }
 
-    private void askMembers(Command.ClearEarlierN end, Iterator<NodeId> members) {
-        if (members.hasNext()) {
+    private void visitNext(Iterator<String> buckets) {
+        if (!buckets.hasNext() || !shard.self().equals(log.view().leader())) {
+            shard.environment().schedule(POLL_NANOS, this::beginTurn);
+            return;
+        }
+        Runnable next = () -> shard.environment().schedule(0, () -> visitNext(buckets));
+        String bucket = buckets.next();
+        QuorumChange change = shard.rings().bucketProperties(bucket).quorumChange();
+        if (!change.isInProgress()) {
+            next.run();
+        } else if (change.checkId() == 0) {
+            long id = shard.environment().random().nextLong() | 1;
+            log.propose(
+                    new Command.BeginEmptinessCheck(bucket, id), TIMEOUT_NANOS, _ -> next.run());
+        } else {
+            Command.ClearEarlierN end =
+                    new Command.ClearEarlierN(bucket, change.checkId(), shard.epoch());
+            List<NodeId> members =
+                    shard.rings().readRing().members().stream().map(Member::id).toList();
+            Runnable propose = () -> log.propose(end, TIMEOUT_NANOS, _ -> next.run());
+            // This node comes first, so that a change that waits for a member costs no messages.
+            askAll(end, List.of(shard.self()), () -> askAll(end, members, propose, next), next);
+        }
+    }
+
+    private void askAll(
+            Command.ClearEarlierN end,
+            List<NodeId> members,
+            Runnable onCopied,
+            Runnable otherwise) {
+        List<Boolean> replies = new ArrayList<>();
+        for (NodeId member : members) {
             askShards(
                     end,
-                    members.next(),
+                    member,
                     shard.rings().readRing().partitioner().all(),
-                    () -> askMembers(end, members));
-        } else {
-            propose(end);
+                    isCopied -> {
+                        replies.add(isCopied);
+                        if (replies.size() == members.size()) {
+                            (replies.contains(false) ? otherwise : onCopied).run();
+                        }
+                    });
         }
     }
 
     private void askShards(
             Command.ClearEarlierN end,
             NodeId member,
-            List<PartitionId> remaining,
-            Runnable onCopied) {
-        if (remaining.isEmpty()) {
-            onCopied.run();
-            return;
-        }
-        PartitionId partition = remaining.getFirst();
+            List<PartitionId> partitions,
+            Consumer<Boolean> listener) {
+        PartitionId first = partitions.getFirst();
+        Consumer<PeerReply.Copied> onReply =
+                reply -> {
+                    List<PartitionId> rest =
+                            new ShardMap(reply.shardCount()).withoutShardOf(first, partitions);
+                    if (reply.isCopied() && !rest.isEmpty()) {
+                        askShards(end, member, rest, listener);
+                    } else {
+                        listener.accept(reply.isCopied());
+                    }
+                };
         new PeerCall(shard, member, TIMEOUT_NANOS)
                 .send(
                         id ->
                                 new PeerRequest.IsCopied(
-                                        id, end.at(), partition, end.bucket(), end.checkId()),
-                        reply -> {
-                            if (reply.isCopied()) {
-                                askShards(
-                                        end,
-                                        member,
-                                        new ShardMap(reply.shardCount())
-                                                .withoutShardOf(partition, remaining),
-                                        onCopied);
-                            } else {
-                                pause();
-                            }
-                        },
-                        _ -> pause());
-    }
-
-    private void propose(Command command) {
-        log.propose(
-                command,
-                TIMEOUT_NANOS,
-                result -> {
-                    if (result instanceof ProposalResult.Committed) {
-                        shard.environment().schedule(0, this::step);
-                    } else {
-                        pause();
-                    }
-                });
-    }
-
-    private void pause() {
-        shard.environment().schedule(POLL_NANOS, this::step);
+                                        id, end.at(), first, end.bucket(), end.checkId()),
+                        onReply,
+                        _ -> listener.accept(false));
     }
 }

@@ -29,7 +29,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -69,8 +68,8 @@ public final class ReplicaCountRaiser {
          * Returns the goals by bucket. Before cluster version 0.7, where no change ends, only a
          * raised n has one.
          */
-        public static NavigableMap<String, Goal> allIn(ClusterMetadata metadata) {
-            NavigableMap<String, Goal> goals = new TreeMap<>();
+        public static Map<String, Goal> allIn(ClusterMetadata metadata) {
+            Map<String, Goal> goals = new TreeMap<>();
             metadata.buckets()
                     .forEach((name, bucket) -> {
                         Goal goal = new Goal(bucket.n(), bucket.quorumChange());

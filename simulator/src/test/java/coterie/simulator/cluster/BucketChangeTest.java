@@ -5,6 +5,7 @@ import static coterie.simulator.cluster.FourNodeCluster.TIMEOUT_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.BucketProperties;
+import coterie.replication.api.GetRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
@@ -12,6 +13,7 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.transport.message.ConsensusMessage;
+import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.RepairRequest;
 import coterie.replication.transport.message.WriteRequest;
 import coterie.storage.version.CausalContext;
@@ -149,5 +151,26 @@ class BucketChangeTest {
 
         assertThat(outcomes).singleElement().isInstanceOf(WriteOutcome.Written.class);
         assertThat(propertiesOn(0).earlierN().values()).containsExactly(3);
+    }
+
+    @Test
+    void aChangeEndsAlthoughSlowRequestsAreAlwaysInFlight() {
+        cluster.put(1, NamedValues.create("a", 0), null, 3);
+        cluster.interceptor.dropFilter = (_, message) -> message instanceof PeerRequest.Read;
+        keepReading();
+
+        assertThat(setN()).isFalse();
+        awaitEnd();
+    }
+
+    private void keepReading() {
+        cluster.node(3)
+                .ordinaryKeys()
+                .get(
+                        new GetRequest(KEY, null, null, null, Quorum.Kind.STRICT, TIMEOUT_NANOS),
+                        _ -> {});
+        cluster.simulation
+                .scheduler()
+                .after(500 * Scenario.MILLIS, "another read", this::keepReading);
     }
 }
