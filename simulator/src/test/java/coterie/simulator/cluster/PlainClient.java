@@ -67,7 +67,10 @@ final class PlainClient {
         DELETES_WHAT_ONE_REPLICA_HAS,
         LISTS_ONE_REPLICA,
         PREFIX_DELETE_READS_ONE_REPLICA,
-        TOUCH_REWRITES_VALUE
+        TOUCH_REWRITES_VALUE,
+
+        /** The operator plants this one, by ending each change of n or w at once. */
+        FORGETS_EARLIER_N
     }
 
     private record Response(PlainRequest request, Object outcome) {}

@@ -50,9 +50,15 @@ final class PlainOperator {
     private final SplittableRandom random;
     private final SimulatedOperator ringOperator;
     private final List<Action> actions;
+    private final PlainClient.Fault fault;
     private boolean isResting;
 
-    PlainOperator(PlainDraw draw, PlainTimeline timeline, SplittableRandom random) {
+    PlainOperator(
+            PlainDraw draw,
+            PlainTimeline timeline,
+            SplittableRandom random,
+            PlainClient.Fault fault) {
+        this.fault = fault;
         this.draw = draw;
         this.timeline = timeline;
         this.cluster = timeline.cluster;
@@ -204,7 +210,9 @@ final class PlainOperator {
         }
         Command.SetBucket set =
                 new Command.SetBucket(
-                        PlainDraw.BUCKET, current.patched(names, PlainDraw.properties(n, random)));
+                        PlainDraw.BUCKET,
+                        current.patched(names, PlainDraw.properties(n, random)),
+                        fault == PlainClient.Fault.FORGETS_EARLIER_N);
         boolean patches = timeline.metadata().supports(ClusterVersion.V0_5) && random.nextBoolean();
         send(patches ? new Command.PatchBucket(names, set) : set, _ -> {});
     }

@@ -54,7 +54,7 @@ final class PlainWorkload {
         random = new SplittableRandom(seed);
         timeline = new PlainTimeline(draw.scenario(), random.split());
         cluster = timeline.cluster;
-        operator = new PlainOperator(draw, timeline, random.split());
+        operator = new PlainOperator(draw, timeline, random.split(), fault);
         oracle = new PlainOracle(timeline);
         client = new PlainClient(draw, timeline, oracle, random.split(), fault);
     }
