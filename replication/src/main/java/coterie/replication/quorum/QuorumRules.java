@@ -60,12 +60,11 @@ record QuorumRules(BucketProperties bucket, int memberCount, boolean changesEnd,
         for (var earlier : bucket.quorumChange().earlierW().entrySet()) {
             int n = earlier.getKey();
             // A read that may be stale still needs one replica that has the old keys at all.
-            joint =
-                    joint.with(
-                            isCurrent
-                                    ? ExtraQuorum.overlapping(n, earlier.getValue())
-                                            .requiredIf(isStrict && mayRequire(n, read))
-                                    : ExtraQuorum.expected(n, ReplicaCount.Symbolic.ONE));
+            ExtraQuorum extra =
+                    isCurrent
+                            ? ExtraQuorum.overlapping(n, earlier.getValue())
+                            : ExtraQuorum.expected(n, ReplicaCount.Symbolic.ONE);
+            joint = joint.with(extra.requiredIf(isStrict && mayRequire(n, read)));
         }
         return joint;
     }
@@ -139,10 +138,15 @@ record QuorumRules(BucketProperties bucket, int memberCount, boolean changesEnd,
         QuorumSpec joint = write;
         for (var earlier : bucket.quorumChange().earlierW().entrySet()) {
             int n = earlier.getKey();
+            ExtraQuorum extra = ExtraQuorum.expected(n, earlier.getValue());
+            Quorum old = extra.resolve(memberCount);
+            // Otherwise lowering w from "all" would not get writes through an outage.
+            boolean isAffordable =
+                    old.required() <= Math.max(old.n() / 2 + 1, bucket.w().resolve(old.n()));
             joint =
                     joint.with(
-                            ExtraQuorum.expected(n, earlier.getValue())
-                                    .requiredIf(!write.isSloppy() && mayRequire(n, write)));
+                            extra.requiredIf(
+                                    !write.isSloppy() && isAffordable && mayRequire(n, write)));
         }
         return joint;
     }

@@ -31,7 +31,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,7 +58,7 @@ final class RangeQuorumRead extends ScanOperation<Failure>
     /** The primaries for {@link RangeSource#otherN}. */
     private final List<NodeId> otherPrimaries;
 
-    /** Those of them for which the comparison waits, even if it has its quorum. */
+    /** The nodes for which the comparison waits, even if it has its quorum. */
     private final Set<NodeId> awaited = new TreeSet<>();
 
     private Round round;
@@ -125,7 +124,8 @@ final class RangeQuorumRead extends ScanOperation<Failure>
                         : shard.placement()
                                 .readList(keys.partition(), source.otherN(), source.quorum().kind())
                                 .primaries();
-        Stream.concat(otherPrimaries.stream(), round.expectedNodes().stream())
+        round.expectedNodes().stream().filter(shard::isResponsive).forEach(awaited::add);
+        otherPrimaries.stream()
                 .filter(node -> shard.isResponsive(node) && !node.equals(search.laggingReplica()))
                 .forEach(awaited::add);
     }
@@ -282,7 +282,7 @@ final class RangeQuorumRead extends ScanOperation<Failure>
                         receipt,
                         search.afterAgreement(),
                         coverage(),
-                        !round.uncoveredSets().isEmpty());
+                        round.lacksVerifiedExpectedQuorum());
             }
             if (isAtRun) {
                 List<RunSearch.Head> heads = pages.stream().map(PageCursor::head).toList();
@@ -294,7 +294,7 @@ final class RangeQuorumRead extends ScanOperation<Failure>
                             receipt,
                             search.afterDifference(heads),
                             coverage(),
-                            !round.uncoveredSets().isEmpty());
+                            round.lacksVerifiedExpectedQuorum());
                 }
                 pages.forEach(page -> page.rows().remove());
             }

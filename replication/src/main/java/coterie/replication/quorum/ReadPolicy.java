@@ -75,9 +75,9 @@ record ReadPolicy(
                         case MET ->
                                 lacksContext
                                         ? !round.isComplete()
-                                        : doubtsAbsence && awaitsAny(round, rankedPrimaries);
+                                        : doubtsAbsence && awaitsPrimary(round);
                     };
-            if (mayLearnMore || (expectsMore && awaitsAny(round, round.expectedNodes()))) {
+            if (mayLearnMore || (expectsMore && awaitsExpectedNode(round, replies))) {
                 return Verdict.WAIT;
             }
         }
@@ -138,8 +138,27 @@ record ReadPolicy(
         return null;
     }
 
-    private boolean awaitsAny(Round round, List<NodeId> nodes) {
-        for (NodeId node : nodes) {
+    /**
+     * A read that has its own quorum gives a frozen node only the fallback delay, unless it would
+     * otherwise report the key as absent.
+     */
+    private boolean awaitsExpectedNode(Round round, ReadReplies replies) {
+        for (NodeId node : round.expectedNodes()) {
+            boolean isDispensable =
+                    round.stateOf(node) == ReplicaState.TIMEOUT
+                            && !isResponsive.test(node)
+                            && round.hasEnoughPrimaries()
+                            && !(purpose == ReadPurpose.RETURN
+                                    && replies.merged().context().isEmpty());
+            if (isReachable.test(node) && !isDispensable) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean awaitsPrimary(Round round) {
+        for (NodeId node : rankedPrimaries) {
             if (round.mayRespond(node) && isReachable.test(node)) {
                 return true;
             }

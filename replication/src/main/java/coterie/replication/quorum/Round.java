@@ -442,6 +442,20 @@ final class Round {
         return uncovered;
     }
 
+    /**
+     * Whether an expected set lacks its quorum, for a request that discards unverified responses.
+     */
+    boolean lacksVerifiedExpectedQuorum() {
+        return expectedSets.stream()
+                .anyMatch(
+                        set -> set.count(this::stateOf, ReplicaState.OK) < set.quorum().required());
+    }
+
+    /** Whether the request's own quorum is met without fallbacks. */
+    boolean hasEnoughPrimaries() {
+        return replicaSets.getFirst().isCoveredBy(this::stateOf);
+    }
+
     /** The primaries of the {@link #uncoveredSets} that have neither responded nor failed. */
     List<NodeId> expectedNodes() {
         List<ReplicaSet> uncovered = uncoveredSets();

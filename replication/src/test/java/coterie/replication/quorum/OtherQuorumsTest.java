@@ -13,6 +13,8 @@ import coterie.replication.api.ListRequest;
 import coterie.replication.api.PartialRead;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
+import coterie.replication.api.RangeOutcome;
+import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOptions;
@@ -23,6 +25,10 @@ import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.storage.KeyRange;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Content;
 import coterie.storage.version.Value;
@@ -209,5 +215,49 @@ class OtherQuorumsTest {
 
         assertThat(write(0, Write.OVERWRITE, null)).isInstanceOf(WriteOutcome.Written.class);
         assertThat(((ReadOutcome.Read) get(0)).siblings().isAbsent()).isFalse();
+    }
+
+    @Test
+    void loweringWGetsThroughAnOutageWhileNChanges() {
+        configure(3, 1, 3, Quorum.Kind.STRICT, false);
+        cluster.crash(nodes.get(2));
+        configure(2, 2, 1, Quorum.Kind.STRICT, true);
+
+        assertThat(partialRead(write(0, Write.OVERWRITE, null))).isNull();
+    }
+
+    @Test
+    void strictReadThatMayBeStaleStillNeedsAnEarlierReplica() {
+        configure(1, 1, 1, Quorum.Kind.STRICT, false);
+        cluster.crash(nodes.getFirst());
+        configure(3, 1, 2, Quorum.Kind.STRICT, true);
+
+        assertThat(get(1)).isInstanceOf(Failure.QuorumNotMet.class);
+    }
+
+    @Test
+    void rangeReadIsPartialIfItDiscardsThePageOfTheEarlierReplica() {
+        configure(1, 1, 1, Quorum.Kind.SLOPPY, false);
+        storeOn(0, 1);
+        configure(3, 1, 2, Quorum.Kind.SLOPPY, true);
+        PartitionId partition = cluster.membership().ring().partitioner().of(KEY);
+        RangeRequest range =
+                new RangeRequest(
+                        new KeyRange("b", partition, new byte[0], null, null, false),
+                        9,
+                        999,
+                        null,
+                        null,
+                        null,
+                        TIMEOUT_NANOS);
+        cluster.engine(nodes.getFirst())
+                .updatePendingRepairs(
+                        new PendingRepairChange.MarkPending(
+                                PendingRepair.withUnknownPeer(partition)),
+                        () -> {});
+        cluster.advanceMillis(20);
+
+        RangeOutcome page = send(1, (store, listener) -> store.range(range, listener));
+        assertThat(((RangeOutcome.Page) page).coverage().isPartial()).isTrue();
     }
 }

@@ -132,12 +132,17 @@ class QuorumRulesTest {
                                                 series.successes(write(before), true)))
                                 .isTrue();
                     }
+                    int size = Math.min(before.n(), series.members);
+                    boolean lowersHighW =
+                            Math.min(size, before.w().resolve(size))
+                                    > Math.max(size / 2 + 1, after.w().resolve(size));
                     if (before.n() != after.n() && series.isCurrent(before)) {
                         assertThat(
                                         intersect(
                                                 series.successes(read(before), true),
                                                 series.successes(
-                                                        rules.forWrite(write(after)), true)))
+                                                        rules.forWrite(write(after)),
+                                                        !lowersHighW)))
                                 .isTrue();
                     }
                 });
