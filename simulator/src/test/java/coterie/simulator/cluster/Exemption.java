@@ -18,7 +18,7 @@ enum Exemption {
     /**
      * A sloppy request or a listing goes through a node that was just cut off or down, and has
      * missed a change of the ring or the bucket. It can miss writes, and be missed until the
-     * cluster is safe.
+     * cluster is safe. If w was lowered, a strict request can miss writes too.
      */
     OUTDATED_NODE("Outdated nodes"),
 

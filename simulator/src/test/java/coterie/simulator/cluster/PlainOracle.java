@@ -106,7 +106,10 @@ final class PlainOracle {
         model(intent.key(), request)
                 .add(
                         new PlainWrite(timeline, intent, request, receipt),
-                        receipt != null && !isPartial && !request.isSloppyAndOutdated(),
+                        receipt != null
+                                && !isPartial
+                                && !request.isSloppyAndOutdated()
+                                && !request.hasMissedLowerW(),
                         timeline.wallMillis());
     }
 
@@ -143,6 +146,7 @@ final class PlainOracle {
         Predicate<PlainWrite> seen =
                 write ->
                         write.isBinding()
+                                && !request.hasMissedLowerW()
                                 && !(isSloppy && maySkip.test(write))
                                 && settings.stream()
                                         .allMatch(read ->

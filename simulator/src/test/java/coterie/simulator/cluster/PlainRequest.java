@@ -70,4 +70,13 @@ record PlainRequest(
     boolean isSloppyAndOutdated() {
         return isOutdated && mayBeSloppy();
     }
+
+    /** Whether the node is outdated, and its reads are too small for a w that was set since. */
+    boolean hasMissedLowerW() {
+        BucketProperties known = states.getFirst().bucket(PlainDraw.BUCKET);
+        return isOutdated
+                && buckets()
+                        .anyMatch(bucket ->
+                                bucket.w().overlap(known.n()) > known.w().overlap(known.n()));
+    }
 }
