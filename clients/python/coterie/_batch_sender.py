@@ -62,6 +62,8 @@ class Item:
         entry, result = parse(line, "status", True), self.result
         if entry.get("partial"):
             self.bucket._check_partial(entry.get("partialRead"), is_delete=self.value is None)
+        elif not self.is_read:
+            self.bucket._report_partial("partialRead" in entry)  # A map update has only this field.
         if "problem" in entry and not (self.is_read and entry["status"] == 404 and "key" in entry):
             raise problem(httpx.Response(entry["status"], json=entry["problem"]), self.is_read, False)
         result.resent = not self.is_read and (was_resent or self.is_unknown())
@@ -73,7 +75,7 @@ class Item:
 
     def _written(self, entry: Document) -> Versioned[Any]:
         expires_at = latest([entry.get("expiresAt")])
-        return Versioned(self.result.key, self.value, entry.get("context"), expires_at, entry.get("partial", False))
+        return Versioned(self.result.key, self.value, entry.get("context"), expires_at, "partialRead" in entry)
 
 
 async def send_batch(client: Sender, items: list[Item]) -> None:

@@ -2,7 +2,7 @@
 
 from base64 import b64encode
 from collections.abc import Awaitable, Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from typing import Any, Generic, TypeVar
 from uuid import uuid4
@@ -13,7 +13,7 @@ from ._arguments import Duration, Expiry, expiry_fields, expiry_headers, require
 from ._documents import Document, Sibling, parse
 from ._errors import CoterieError
 from ._keys import AsyncKeys, Write
-from ._sender import JSON_BODY, REQUEST_ID, Sender, resolved
+from ._sender import JSON_BODY, OVERLAP, PARTIAL, REQUEST_ID, Sender, resolved
 from ._values import JSON, Codec, Versioned
 
 T = TypeVar("T")
@@ -55,9 +55,13 @@ class AsyncValues(AsyncKeys[T]):
         require("change", change, Callable, "a function; overwrite takes a value")
         call = self._within(timeout)
 
+        async def write(seen: Versioned[T], value: T) -> Versioned[T]:
+            written = await call.put(seen, value, expires=expires)
+            return replace(written, partial=True) if self._report_partial(seen.partial) else written
+
         async def prepare() -> Awaitable[Versioned[T]]:
-            seen = await call.get(key)
-            return call.put(seen, await resolved(change(seen.value)), expires=expires)
+            seen = await (call if self._is_strong else call.with_headers(OVERLAP)).get(key)
+            return write(seen, await resolved(change(seen.value)))
 
         return await call._sender.retry_conflicts(prepare)
 
@@ -66,13 +70,9 @@ class AsyncValues(AsyncKeys[T]):
         headers = expiry_headers(expires)
         require("expires", expires, (timedelta, datetime, str), "a timedelta, a datetime or 'never'")
         sender = self._sender.within(timeout)
-        try:
-            await sender.send("PATCH", self._target(key), headers, resend=True)
-        except CoterieError as error:
-            if error.code != "not-found" or "key" not in error.problem:
-                raise
-            return False
-        return True
+        response = await sender.send("PATCH", self._target(key), headers, resend=True, may_be_missing=True)
+        self._report_partial(PARTIAL in response.headers)
+        return response.status_code != 404
 
     async def _put(
         self, key: str, value: T, expires: Expiry | None, send: Callable[[Write], Awaitable[httpx.Response | None]]

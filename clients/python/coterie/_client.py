@@ -32,7 +32,7 @@ class Options:
     """The consistency of ordinary keys and maps. The defaults are the bucket's properties.
 
     With `resend=False`, a write whose outcome is unknown fails instead of being sent again. With
-    `fail_on_partial=True`, an overwrite or a delete fails instead of returning a result with `partial`.
+    `fail_on_partial=True`, a write fails if it has read too few primaries, although it is stored.
     """
 
     n: int | None = None

@@ -27,7 +27,7 @@ from ._arguments import (
 from ._documents import Document, Sibling, entry_siblings, parse, response_siblings
 from ._errors import TRANSIENT, ConflictError, CoterieError, DecodeError
 from ._nodes import LOG
-from ._sender import CONSISTENCY, CONTEXT, OVERWRITE, RETRY_AFTER, Resend, Sender
+from ._sender import CONSISTENCY, CONTEXT, OVERLAP, OVERWRITE, PARTIAL, RETRY_AFTER, Resend, Sender
 from ._values import ChangePage, KeyPage, Tracked, Undecodable, Versioned
 
 T = TypeVar("T")
@@ -41,6 +41,14 @@ class Write(NamedTuple):
     key: str
     headers: dict[str, str]
     body: bytes = b""
+
+
+class PrecedingRead(NamedTuple):
+    context: str | None = None
+    # What it reached instead of R primaries. The node then reads again, and the write is not resent.
+    shortfall: str | None = None
+    # R primaries responded, but they need not have every write.
+    lacks_overlap: bool = False
 
 
 def latest(times: list[str | None]) -> datetime | None:
@@ -68,7 +76,7 @@ class AsyncKeys(ABC, Generic[T]):
     async def get(self, key: str, *, timeout: Duration | None = None) -> Versioned[T]:
         """Reads a key, and merges its siblings. A value wins over a concurrent delete."""
         response = await self._sender.within(timeout).send("GET", self._target(key))
-        return self._merged(key, response_siblings(response), self._version(response))
+        return self._merged(key, response_siblings(response), self._version(response), PARTIAL in response.headers)
 
     async def delete(self, key: str | Versioned[T], *, timeout: Duration | None = None) -> Versioned[T]:
         """Deletes a key, or only what a `Versioned` saw. For a strong key, the latter is a compare-and-set."""
@@ -185,7 +193,9 @@ class AsyncKeys(ABC, Generic[T]):
     def _merge(self, first: T, second: T) -> T:
         raise DecodeError("undecodable", f"a key in '{self.name}' has unexpected siblings")
 
-    def _merged(self, key: str, siblings: Iterable[Sibling], version: str | None) -> Versioned[T]:
+    def _merged(
+        self, key: str, siblings: Iterable[Sibling], version: str | None, partial: bool = False
+    ) -> Versioned[T]:
         try:
             found = list(siblings)
             values = [self._decode(sibling) for sibling in found]
@@ -196,19 +206,20 @@ class AsyncKeys(ABC, Generic[T]):
         value = reduce(self._merge, values) if values else None
         if values and value is None:
             raise TypeError(f"the merge function of '{self.name}' returned None")
-        return Versioned(key, value, version, latest([sibling.expires_at for sibling in found]))
+        return Versioned(key, value, version, latest([sibling.expires_at for sibling in found]), partial)
 
-    def _deferred(self, key: str, siblings: Iterable[Sibling], version: str | None) -> Versioned[T]:
+    def _deferred(
+        self, key: str, siblings: Iterable[Sibling], version: str | None, partial: bool = False
+    ) -> Versioned[T]:
         """One bad value must not end an iteration, so its error waits for the access to `value`."""
         try:
-            return self._merged(key, siblings, version)
+            return self._merged(key, siblings, version, partial)
         except Exception as error:
             return Undecodable(key, version, error)
 
     def _entry(self, entry: Document) -> Versioned[T]:
-        return self._deferred(
-            unlisted(entry["key"]), entry_siblings(entry), entry.get("context") or entry.get("version")
-        )
+        version = entry.get("context") or entry.get("version")
+        return self._deferred(unlisted(entry["key"]), entry_siblings(entry), version, "partialRead" in entry)
 
     def _version(self, response: httpx.Response) -> str | None:
         return response.headers.get(CONTEXT) or None
@@ -286,7 +297,7 @@ class AsyncKeys(ABC, Generic[T]):
         if response is None:
             return Versioned(key)
         expires_at = latest([response.headers.get("Coterie-Expires")])
-        return Versioned(key, value, self._version(response), expires_at, "Coterie-Partial" in response.headers)
+        return Versioned(key, value, self._version(response), expires_at, PARTIAL in response.headers)
 
     async def _replace(self, write: Write, version: str | None) -> httpx.Response | None:
         if not version and write.method == "DELETE":
@@ -299,28 +310,28 @@ class AsyncKeys(ABC, Generic[T]):
         response = await sender.send("GET", "/v1/buckets/" + escape(self.name))
         return bool(parse(response.content, "conflict")["conflict"] == "siblings")
 
-    async def _read_before_write(self, key: str, sender: Sender) -> tuple[str | None, str | None]:
-        """Returns the context, and the read's `Coterie-Partial-Read` unless R primaries responded.
-
-        After a partial read, the node reads again, and the write is not resent.
-        """
+    async def _read_before_write(self, key: str, sender: Sender) -> PrecedingRead:
         try:
-            read = await sender.send("HEAD", self._target(key))
+            read = await sender.send("HEAD", self._target(key), OVERLAP)
         except CoterieError as error:
             if not error.status:
                 raise
-            return None, "no-quorum"
+            return PrecedingRead(shortfall="no-quorum")
         primaries = sum("(" not in node for node in read.headers.get("Coterie-Replicas", "").split(","))
         if primaries >= int(read.headers.get("Coterie-Quorum-Met", "0").split("/")[-1]):
-            return self._version(read), None
-        return None, "some-primaries" if primaries else "only-fallbacks"
+            return PrecedingRead(self._version(read), lacks_overlap=PARTIAL in read.headers)
+        return PrecedingRead(shortfall="some-primaries" if primaries else "only-fallbacks")
 
     async def _replace_all(self, write: Write) -> httpx.Response | None:
         """Reads the context first, because only a write with a context can be resent."""
-        context, partial_read = await self._read_before_write(write.key, self._sender)
-        if not partial_read:
+        read = await self._read_before_write(write.key, self._sender)
+        if not read.shortfall:
             try:
-                return await self._replace(write, context)
+                response = await self._replace(write, read.context)
+                if self._report_partial(read.lacks_overlap):
+                    response = response or httpx.Response(204)
+                    response.headers[PARTIAL] = "true"
+                return response
             except ConflictError as error:
                 # Concurrent overwrites can reach the sibling limit, which the node's own overwrite cannot.
                 if error.may_have_applied:
@@ -328,10 +339,16 @@ class AsyncKeys(ABC, Generic[T]):
         response = await self._send(write, {OVERWRITE: "true"}, False)
         if OVERWRITE.lower() in response.headers.get("Coterie-Ignored", "").lower():
             raise _partial_write()
-        if "Coterie-Partial" in response.headers:
+        if PARTIAL in response.headers:
             # A node before 0.7.0 does not describe its read, so the client's read stands for it.
-            self._check_partial(response.headers.get("Coterie-Partial-Read", partial_read), write.method == "DELETE")
+            self._check_partial(response.headers.get("Coterie-Partial-Read", read.shortfall), write.method == "DELETE")
         return response
+
+    def _report_partial(self, is_partial: bool) -> bool:
+        """Returns its argument, or raises with `fail_on_partial`. Call it once the write is stored."""
+        if is_partial and self._sender.fails_on_partial:
+            raise _partial_write()
+        return is_partial
 
     def _check_partial(self, read: str | None, is_delete: bool) -> None:
         """Without a primary, an overwrite at worst leaves a sibling, but a delete may have removed nothing."""

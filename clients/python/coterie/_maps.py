@@ -10,7 +10,7 @@ from ._arguments import Duration, Expiry, expiry_headers, list_of, require
 from ._documents import Document, Sibling
 from ._errors import ConflictError
 from ._keys import AsyncKeys
-from ._sender import CONTEXT, JSON_BODY, REQUEST_ID
+from ._sender import CONTEXT, JSON_BODY, PARTIAL, REQUEST_ID
 from ._values import JSON, MapValue, Versioned
 
 REMOVALS = {"remove", "disable", "clear"}
@@ -73,17 +73,20 @@ class AsyncMapBucket(AsyncKeys[MapValue]):
         sender, target, headers = self._sender.within(timeout), self._target(key), JSON_BODY | expiry_headers(expires)
         removals = dict(remove=remove, disable=disable, clear=clear)
         update = MapUpdate(once, seen, increment=increment, add=add, assign=assign, enable=enable, **removals)
-        resend = bool(once)
+        resend, is_partial = bool(once), False
         if once and not seen and any(removals.values()):
             # Without a context, an attempt that a frozen node runs late would remove newer additions.
-            context, partial_read = await self._read_before_write(key, sender.without("Coterie-R"))
-            if partial_read:
+            read = await self._read_before_write(key, sender.without("Coterie-R"))
+            if read.shortfall:
                 resend = False
             else:
-                update.limit_removals(context)
+                update.limit_removals(read.context)
+                is_partial = read.lacks_overlap
         if update.is_needed:
             headers |= {name: value for name, value in ((REQUEST_ID, update.id), (CONTEXT, update.context)) if value}
-            await sender.send("POST", target, headers, JSON.encode(update.changes), resend)
+            response = await sender.send("POST", target, headers, JSON.encode(update.changes), resend)
+            is_partial |= PARTIAL in response.headers
+        self._report_partial(is_partial)
 
     def _decode(self, sibling: Sibling) -> MapValue:
         if not sibling.is_map:

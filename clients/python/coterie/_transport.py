@@ -43,6 +43,7 @@ class Request:
     timeout: float | None = None  # of one attempt, instead of the client's
     wait: float | None = None  # how long the node may hold a long poll; any number, even 0, skips the queue
     read_only: bool = False  # a POST that only reads
+    may_be_missing: bool = False  # a write that returns the 404 for an absent key
 
 
 @dataclass(frozen=True)
@@ -314,6 +315,8 @@ class _Call:
         node.on_response(response)
         status = response.status_code
         if status <= 300 or (self.is_read and (status == 304 or is_absent(response))):
+            return response
+        if self.request.may_be_missing and is_absent(response):
             return response
         error = problem(response, self.is_read, self.may_have_applied or bool(self.running))
         if status >= 500 and self.nodes.uses_probes:

@@ -28,7 +28,7 @@ BYTES: Codec[bytes] = Codec("application/octet-stream", lambda value: memoryview
 class Versioned(Generic[T]):
     """What a read or write saw. `value` is None for a missing key. An ordinary key's `version` is its context.
 
-    `partial` marks an overwrite or a delete that has read too few primaries, so that earlier values may reappear.
+    `partial` means that too few primaries were read: a read may miss writes, and replaced values may reappear.
     """
 
     key: str

@@ -66,7 +66,7 @@ class Driver:
 
     def see(self, entry: Versioned[list[str]]) -> str:
         self.seen = entry
-        return " ".join(sorted(entry.value or ["missing"]))
+        return " ".join(sorted(entry.value or ["missing"])) + " partial" * entry.partial
 
     def entries(self, entries: list[Versioned[list[str]]]) -> str:
         return ", ".join(f"{entry.key}={self.see(entry)}" for entry in entries)

@@ -26,7 +26,7 @@ export interface BatchResult {
 
 /** @internal */
 export interface Item {
-  bucket: Pick<Keys<unknown>, "name" | "scope" | "mayResend" | "onResend" | "acceptsPartial">;
+  bucket: Pick<Keys<unknown>, "name" | "scope" | "mayResend" | "onResend" | "acceptsPartial" | "failsOnPartial">;
   key: string;
   /** The bucket and the key. */
   id: string;
@@ -39,12 +39,13 @@ export interface Item {
 }
 
 interface Success extends Entry {
-  partial?: boolean;
+  partialRead?: string;
 }
 
 interface Line extends Success {
   status: number;
-  partialRead?: string;
+  /** Only on an overwrite or a delete. */
+  partial?: boolean;
   problem?: Record<string, unknown>;
 }
 
@@ -161,6 +162,7 @@ function parseLine({ bucket, isRead, base64 }: Item, source = ""): Success | Cot
     const line = parseDocument<Line>(source);
     if (!Number.isInteger(line.status)) throw new SyntaxError("a result has no status");
     if (line.partial && !bucket.acceptsPartial(line.partialRead, base64 === undefined)) return partialWrite();
+    if (line.partialRead && !isRead && bucket.failsOnPartial) return partialWrite();
     const isMissing = isRead && line.status === 404 && line.key !== undefined;
     return line.status <= 300 || isMissing ? line : problem(line.status, line.problem ?? {}, isRead, false);
   } catch (cause) {
@@ -181,7 +183,7 @@ function resultOf(
       if (bucket?.name !== name) throw invalid("the bucket", bucket?.name ?? bucket, `the bucket object of '${name}'`);
       if (outcome instanceof CoterieError) throw outcome;
       const siblings = base64 === undefined ? siblingsOf(outcome) : [{ base64, expiresAt: outcome.expiresAt }];
-      return Object.assign(bucket.merged(key, siblings, outcome.context), outcome.partial ? { partial: true } : {});
+      return Object.assign(bucket.merged(key, siblings, outcome.context), outcome.partialRead ? { partial: true } : {});
     },
   };
 }

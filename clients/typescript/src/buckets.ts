@@ -3,7 +3,7 @@ import { invalid, nonEmpty, requireFunction } from "./arguments.js";
 import { CoterieError } from "./errors.js";
 import { type Expiry, expiryFields, splitExpiry, type WriteOptions } from "./expiry.js";
 import type { HeaderFields, Reply } from "./http.js";
-import { Keys, REQUEST_ID, requireVersioned, type Versioned, type WritePolicy } from "./keys.js";
+import { Keys, OVERLAP, PARTIAL, REQUEST_ID, requireVersioned, type Versioned, type WritePolicy } from "./keys.js";
 import { inexactIn } from "./numbers.js";
 import type { Scope } from "./scope.js";
 import type { Request } from "./transport.js";
@@ -40,9 +40,12 @@ abstract class Values<T> extends Keys<T> {
     const [expiry, call] = splitExpiry(options);
     const scope = this.scope.begin(call);
     return scope.retryConflicts(async () => {
-      const seen = this.fromReply(key, await this.read(scope, key));
+      const seen = this.fromReply(key, await this.read(this.isStrong ? scope : scope.with(OVERLAP), key));
       const value = await scope.deadline.bound(change(seen.value));
-      return () => this.write(scope, key, value, expiry, seen);
+      return async () => {
+        const written = await this.write(scope, key, value, expiry, seen);
+        return this.reportPartial(seen.partial) ? { ...written, partial: true } : written;
+      };
     });
   }
 
@@ -50,7 +53,9 @@ abstract class Values<T> extends Keys<T> {
   async touch(key: string, options: WriteOptions): Promise<boolean> {
     const [expiry, call] = splitExpiry(options);
     const write = { method: "PATCH", target: this.target(key), mayBeMissing: true };
-    return (await this.send(this.scope.begin(call), write, expiry, true)).status !== 404;
+    const reply = await this.send(this.scope.begin(call), write, expiry, true);
+    this.reportPartial(PARTIAL in reply.headers);
+    return reply.status !== 404;
   }
 
   /** @internal A new value in a batch or transaction. */

@@ -41,7 +41,7 @@ export interface Options {
   session?: boolean;
   /** If false, a write whose outcome is unknown fails instead of being sent again. */
   resend?: boolean;
-  /** If true, an overwrite or a delete fails instead of returning a result with `partial`. */
+  /** If true, a write fails if it has read too few primaries, although it is stored. */
   failOnPartial?: boolean;
 }
 

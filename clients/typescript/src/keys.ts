@@ -19,7 +19,7 @@ export interface Versioned<T> {
   readonly value?: T;
   readonly version?: string;
   readonly expiresAt?: Date;
-  /** An overwrite or a delete has read too few primaries, so earlier values may reappear. */
+  /** Too few primaries were read: a read may miss writes, and replaced values may reappear. */
   readonly partial?: boolean;
 }
 
@@ -50,10 +50,19 @@ export interface ChangePage<T> {
   readonly caughtUp: boolean;
 }
 
+interface PrecedingRead {
+  context?: string;
+  /** What it reached instead of R primaries. The node then reads again, and the write is not resent. */
+  shortfall?: string;
+  /** R primaries responded, but they need not have every write. */
+  lacksOverlap?: boolean;
+}
+
 export const CONTEXT = "coterie-context";
 export const OVERWRITE = "coterie-overwrite";
 export const REQUEST_ID = "coterie-request-id";
-const PARTIAL = "coterie-partial";
+export const OVERLAP = { "coterie-overlap": "true" };
+export const PARTIAL = "coterie-partial";
 const LONG_POLL_MS = 30_000;
 
 export const isVersioned = <T>(value: string | Versioned<T>): value is Versioned<T> =>
@@ -225,7 +234,8 @@ export abstract class Keys<T> {
   }
 
   protected fromReply(key: string, reply: Reply): Versioned<T> {
-    return this.merged(key, this.siblings(key, reply), this.version(reply));
+    const read = this.merged(key, this.siblings(key, reply), this.version(reply));
+    return reply.headers[PARTIAL] ? Object.assign(read, { partial: true }) : read;
   }
 
   private siblings(key: string, { status, headers, body }: Reply): Sibling[] {
@@ -289,25 +299,28 @@ export abstract class Keys<T> {
     return this.policy.resend && (await scope.json<{ conflict: string }>(read, "conflict")).conflict === "siblings";
   }
 
-  /** Returns `partialRead` unless R primaries responded. The node then reads again, and the write is not resent. */
-  protected async readBeforeWrite(scope: Scope, target: string): Promise<{ context?: string; partialRead?: string }> {
+  protected async readBeforeWrite(scope: Scope, target: string): Promise<PrecedingRead> {
     try {
-      const read = await scope.send({ method: "HEAD", target, mayBeMissing: true });
+      const read = await scope.send({ method: "HEAD", target, headers: OVERLAP, mayBeMissing: true });
       const primaries = (read.headers["coterie-replicas"] ?? "").split(",").filter((node) => !node.includes("("));
       return primaries.length < Number(read.headers["coterie-quorum-met"]?.split("/")[1])
-        ? { partialRead: primaries.length > 0 ? "some-primaries" : "only-fallbacks" }
-        : { context: this.version(read) };
+        ? { shortfall: primaries.length > 0 ? "some-primaries" : "only-fallbacks" }
+        : { context: this.version(read), lacksOverlap: PARTIAL in read.headers };
     } catch (error) {
-      if (error instanceof CoterieError && error.status) return { partialRead: "no-quorum" };
+      if (error instanceof CoterieError && error.status) return { shortfall: "no-quorum" };
       throw error;
     }
   }
 
   /** Reads the context first, because only a write with a context can be resent. */
   protected async replaceAll(scope: Scope, write: Request): Promise<Reply | undefined> {
-    const { context, partialRead } = await this.readBeforeWrite(scope, write.target);
+    const { context, shortfall, lacksOverlap } = await this.readBeforeWrite(scope, write.target);
     try {
-      if (!partialRead) return await this.replace(scope, write, context);
+      if (!shortfall) {
+        const reply = await this.replace(scope, write, context);
+        if (!this.reportPartial(lacksOverlap)) return reply;
+        return { status: 204, body: Buffer.alloc(0), headers: { ...reply?.headers, [PARTIAL]: "true" } };
+      }
     } catch (error) {
       // Concurrent overwrites can reach the sibling limit, which the node's own overwrite cannot.
       if (!(error instanceof ConflictError) || error.mayHaveApplied) throw error;
@@ -315,13 +328,24 @@ export abstract class Keys<T> {
     const reply = await this.send(scope, write, { [OVERWRITE]: "true" }, false);
     if (/overwrite/i.test(reply.headers["coterie-ignored"] ?? "")) throw partialWrite();
     // A node before 0.7.0 does not describe its read, so the client's read stands for it.
-    const read = reply.headers["coterie-partial-read"] ?? partialRead;
+    const read = reply.headers["coterie-partial-read"] ?? shortfall;
     if (reply.headers[PARTIAL] && !this.acceptsPartial(read, write.method === "DELETE")) throw partialWrite();
     return reply;
   }
 
+  /** @internal */
+  get failsOnPartial(): boolean {
+    return this.policy.failOnPartial ?? false;
+  }
+
+  /** Returns its argument, or throws with `failOnPartial`. Call it once the write is stored. */
+  protected reportPartial(isPartial = false): boolean {
+    if (isPartial && this.failsOnPartial) throw partialWrite();
+    return isPartial;
+  }
+
   /** @internal Without a primary, an overwrite at worst leaves a sibling, but a delete may have removed nothing. */
   acceptsPartial(read: string | undefined, isDelete: boolean): boolean {
-    return !this.policy.failOnPartial && (read === "some-primaries" || (read === "only-fallbacks" && !isDelete));
+    return !this.failsOnPartial && (read === "some-primaries" || (read === "only-fallbacks" && !isDelete));
   }
 }

@@ -3,7 +3,7 @@ import { invalid, record, rejectUnknown } from "./arguments.js";
 import { failOnAccess, parseDocument, type Sibling } from "./documents.js";
 import { ConflictError } from "./errors.js";
 import { splitExpiry, type WriteOptions } from "./expiry.js";
-import { CONTEXT, isVersioned, Keys, REQUEST_ID, type Versioned } from "./keys.js";
+import { CONTEXT, isVersioned, Keys, PARTIAL, REQUEST_ID, type Versioned } from "./keys.js";
 import { inexactIn, inexactNumbers, markParsed, noteInexact } from "./numbers.js";
 import { jsonRequest } from "./scope.js";
 import { json, rejectRounded, text } from "./values.js";
@@ -66,16 +66,18 @@ export class MapBucket extends Keys<MapValue> {
     let write = request(effectiveChanges(changes, seen));
     let context = seen?.version;
     let resend = id !== undefined;
+    let lacksOverlap: boolean | undefined;
     if (id && !seen && (changes.remove || changes.disable || changes.clear)) {
       // Without a context, an attempt that a frozen node runs late would remove newer additions.
       const read = await this.readBeforeWrite(scope.without("coterie-r"), target);
-      context = read.context;
-      if (read.partialRead) resend = false;
+      ({ context, lacksOverlap } = read);
+      if (read.shortfall) resend = false;
       else if (!context) write = request(effectiveChanges(changes, { key }));
     }
     if (id) headers[REQUEST_ID] = id;
     if (context) headers[CONTEXT] = context;
-    if (write) await this.send(scope, write, headers, resend);
+    const reply = write && (await this.send(scope, write, headers, resend));
+    this.reportPartial(lacksOverlap || (reply && PARTIAL in reply.headers));
   }
 
   protected decode(body: Uint8Array, { contentType, plain }: Sibling, key: string): MapValue {

@@ -26,7 +26,7 @@ type Entry = Versioned<string[]>;
 
 function see(entry: Entry): string {
   seen = entry;
-  return entry.value?.sort().join(" ") ?? "missing";
+  return (entry.value?.sort().join(" ") ?? "missing") + (entry.partial ? " partial" : "");
 }
 
 const show = (entries: Entry[]) => entries.map((entry) => `${entry.key}=${see(entry)}`).join(", ");

@@ -246,11 +246,16 @@ final class BatchSender {
                     null,
                     CoterieException.of(status, problem, item.isRead(), false));
         }
-        if (isPartial && !client.acceptsPartial(partialRead, item.value() == null)) {
+        // A partial read or map update has only partialRead.
+        boolean isRejected =
+                isPartial
+                        ? !client.acceptsPartial(partialRead, item.value() == null)
+                        : partialRead != null && !item.isRead() && client.failsOnPartial();
+        if (isRejected) {
             return new Result(item, List.of(), null, CoterieException.partial());
         }
         Result result = new Result(item, values(item.value(), line), context, null);
-        return isPartial ? result.asPartial() : result;
+        return isPartial || partialRead != null ? result.asPartial() : result;
     }
 
     private static List<byte[]> values(byte @Nullable [] writtenValue, byte[] line) {

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class Bucket<T> {
 
     static final String OVERWRITE_HEADER = "Coterie-Overwrite";
+    static final String OVERLAP_HEADER = "Coterie-Overlap";
 
     static final String CONTEXT_HEADER = "Coterie-Context";
 
@@ -96,7 +97,10 @@ public final class Bucket<T> {
      */
     public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) {
         return client.send(WriteExpiry.after(ttl).addTo(request("PATCH", key)))
-                .thenApply(WriteExpiry::reportedExpiry);
+                .thenApply(response -> {
+                    client.failIfPartialIsRejected(response.isPartial());
+                    return WriteExpiry.reportedExpiry(response);
+                });
     }
 
     /**
@@ -119,7 +123,8 @@ public final class Bucket<T> {
     }
 
     Versioned<T> decode(String key, Response response) {
-        return mergeSiblings(key, siblings(response), response.header(CONTEXT_HEADER));
+        return mergeSiblings(key, siblings(response), response.header(CONTEXT_HEADER))
+                .markPartialIf(response.isPartial());
     }
 
     Versioned<T> mergeSiblings(String key, Stream<byte[]> siblings, @Nullable String context) {
@@ -149,7 +154,8 @@ public final class Bucket<T> {
 
     /**
      * Reads a key, applies the function, and replaces what was read. This is not atomic: a
-     * concurrent write becomes a sibling, which the next read merges.
+     * concurrent write becomes a sibling, which the next read merges. The result is {@linkplain
+     * Versioned#isPartial partial} if the read was.
      */
     public CompletableFuture<Versioned<T>> update(String key, Function<Optional<T>, T> change) {
         return update(key, change, Runnable::run);
@@ -157,9 +163,20 @@ public final class Bucket<T> {
 
     CompletableFuture<Versioned<T>> update(
             String key, Function<Optional<T>, T> change, Executor executor) {
-        return new Bucket<>(client, name, codec.forUpdate(), merge, expiry)
+        return new Bucket<>(
+                        client.with(OVERLAP_HEADER, "true"), name, codec.forUpdate(), merge, expiry)
                 .get(key)
-                .thenComposeAsync(current -> put(current, change.apply(current.value())), executor);
+                .thenComposeAsync(
+                        current ->
+                                put(current, change.apply(current.value()))
+                                        .thenApply(written ->
+                                                reportPartial(written, current.isPartial())),
+                        executor);
+    }
+
+    private Versioned<T> reportPartial(Versioned<T> written, boolean isPartial) {
+        client.failIfPartialIsRejected(isPartial);
+        return written.markPartialIf(isPartial);
     }
 
     /**
@@ -193,15 +210,15 @@ public final class Bucket<T> {
 
     /**
      * Replaces the values that a read would return. A concurrent write may remain as a sibling. If
-     * fallbacks were read in place of primaries, the result is {@linkplain Versioned#isPartial
-     * partial}. If fewer than R nodes were read, the value is stored, but the call fails with the
-     * code {@code partial}.
+     * too few primaries were read, the result is {@linkplain Versioned#isPartial partial}. If fewer
+     * than R nodes were read, the value is stored, but the call fails with the code {@code
+     * partial}.
      */
     public CompletableFuture<Versioned<T>> overwrite(String key, T value) {
         return replaceAll(
-                        expiry.addTo(request("PUT", key))
-                                .withBody(codec.contentType(), codec.encode(value)))
-                .thenApply(response ->
+                expiry.addTo(request("PUT", key))
+                        .withBody(codec.contentType(), codec.encode(value)),
+                response ->
                         replaced(key, Optional.of(value), expiry.requireExpiryApplied(response)));
     }
 
@@ -210,8 +227,9 @@ public final class Bucket<T> {
      * and also fails if no primary was read.
      */
     public CompletableFuture<Versioned<T>> delete(String key) {
-        return replaceAll(request("DELETE", key))
-                .thenApply(response ->
+        return replaceAll(
+                request("DELETE", key),
+                response ->
                         response.isMissingKey()
                                 ? new Versioned<>(key, Optional.empty(), null)
                                 : replaced(key, Optional.empty(), response.successful()));
@@ -224,34 +242,40 @@ public final class Bucket<T> {
 
     /**
      * Reads the context first, so that the write can be resent. If the node did that read, an
-     * attempt that it ran late would replace newer values. The node still does it if this read is
-     * incomplete, because a write needs only W, and reports whether the result is partial.
+     * attempt that it ran late would replace newer values. The node still does it if this read
+     * lacks R primaries, because a write needs only W, and reports whether the result is partial.
      */
-    private CompletableFuture<Response> replaceAll(Request write) {
+    private CompletableFuture<Versioned<T>> replaceAll(
+            Request write, Function<Response, Versioned<T>> toResult) {
         if (!client.resendsWrites()) {
-            return replaceAtNode(write, null);
+            return replaceAtNode(write, null).thenApply(toResult);
         }
-        return client.send(Request.of("HEAD", write.target()))
+        return client.send(Request.of("HEAD", write.target()).with(OVERLAP_HEADER, "true"))
                 .thenCompose(read -> {
                     String partialRead = read.partialRead();
                     if (partialRead != null) {
-                        return replaceAtNode(write, partialRead);
+                        return replaceAtNode(write, partialRead).thenApply(toResult);
                     }
-                    String context = read.header(CONTEXT_HEADER);
-                    if (context != null) {
-                        // Many concurrent overwrites can reach the sibling limit,
-                        // which the node's own overwrite cannot.
-                        return sendRepeatable(write.with(CONTEXT_HEADER, context))
-                                .thenCompose(response ->
-                                        response.status() == 409
-                                                        && !response.earlierAttemptMayHaveApplied()
-                                                ? replaceAtNode(write, null)
-                                                : CompletableFuture.completedFuture(response));
-                    }
-                    return write.method().equals("DELETE")
-                            ? CompletableFuture.completedFuture(read)
-                            : sendRepeatable(write.with(OVERWRITE_HEADER, "false"));
+                    return replaceWhatWasRead(write, read)
+                            .thenApply(response ->
+                                    reportPartial(toResult.apply(response), read.isPartial()));
                 });
+    }
+
+    private CompletableFuture<Response> replaceWhatWasRead(Request write, Response read) {
+        String context = read.header(CONTEXT_HEADER);
+        if (context != null) {
+            // Many concurrent overwrites can reach the sibling limit,
+            // which the node's own overwrite cannot.
+            return sendRepeatable(write.with(CONTEXT_HEADER, context))
+                    .thenCompose(response ->
+                            response.status() == 409 && !response.earlierAttemptMayHaveApplied()
+                                    ? replaceAtNode(write, null)
+                                    : CompletableFuture.completedFuture(response));
+        }
+        return write.method().equals("DELETE")
+                ? CompletableFuture.completedFuture(read)
+                : sendRepeatable(write.with(OVERWRITE_HEADER, "false"));
     }
 
     /** A node before 0.7.0 does not describe its read, so the client's read stands for it. */

@@ -457,6 +457,17 @@ public final class Coterie implements AutoCloseable {
                         || (Response.ONLY_FALLBACKS.equals(read) && !isDelete));
     }
 
+    boolean failsOnPartial() {
+        return failsOnPartial;
+    }
+
+    /** Call this once the write is stored. */
+    void failIfPartialIsRejected(boolean isPartial) {
+        if (isPartial && failsOnPartial) {
+            throw CoterieException.partial();
+        }
+    }
+
     boolean resendsWrites() {
         return attempts() > 1 && !dispatcher.nodes.routing().isPlain();
     }

@@ -89,23 +89,26 @@ public final class MapBucket {
         if (!update.needsContext()) {
             return send(client, key, update);
         }
-        // Like the node's own read, this one uses the bucket's R.
+        // An explicit R would turn the overlap off.
         return client.withoutHeaders(List.of("Coterie-R"))
-                .send(bucket.request("HEAD", key))
+                .send(bucket.request("HEAD", key).with(Bucket.OVERLAP_HEADER, "true"))
                 .thenCompose(read -> {
                     if (read.partialRead() != null) {
                         return send(client.withoutResends(), key, update);
                     }
                     update.limitRemovalsTo(read.header(Bucket.CONTEXT_HEADER));
-                    return update.isEmpty()
-                            ? CompletableFuture.completedFuture(null)
-                            : send(client, key, update);
+                    CompletableFuture<Void> sent =
+                            update.isEmpty()
+                                    ? CompletableFuture.completedFuture(null)
+                                    : send(client, key, update);
+                    return sent.thenRun(() -> client.failIfPartialIsRejected(read.isPartial()));
                 });
     }
 
     private CompletableFuture<Void> send(Coterie view, String key, MapChanges update) {
         return view.send(update.addTo(bucket.expiry().addTo(bucket.request("POST", key))))
-                .thenAccept(Response::successful);
+                .thenAccept(response ->
+                        view.failIfPartialIsRejected(response.successful().isPartial()));
     }
 
     /** See {@link Bucket#tracked}. */

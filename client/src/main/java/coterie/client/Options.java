@@ -105,8 +105,8 @@ public final class Options {
     }
 
     /**
-     * Makes an overwrite or a delete fail with the code {@code partial} instead of returning a
-     * {@linkplain Versioned#isPartial partial} result. The write is stored in either case.
+     * Makes every {@linkplain Versioned#isPartial partial} write fail with the code {@code
+     * partial}, including a touch and a removal from a map. The write is stored in either case.
      */
     public Options failOnPartial() {
         return new Options(headers, allowsResends, true);

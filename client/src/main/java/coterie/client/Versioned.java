@@ -16,8 +16,8 @@ public record Versioned<T>(String key, Optional<T> value, @Nullable String versi
     private static final WeakIdentityMap<Boolean> PARTIAL = new WeakIdentityMap<>();
 
     /**
-     * Whether this is the result of an overwrite or a delete that has read too few primaries, so
-     * that earlier values may reappear. Copies and {@link #equals} ignore it.
+     * Whether the call has read too few primaries. A read may then have missed writes, and after a
+     * write, earlier values may reappear. Copies and {@link #equals} ignore it.
      */
     @JsonIgnore
     public boolean isPartial() {

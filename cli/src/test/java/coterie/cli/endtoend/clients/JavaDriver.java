@@ -384,7 +384,8 @@ final class JavaDriver implements AutoCloseable {
 
     private String see(Versioned<List<String>> read) {
         seen = read;
-        return read.value().map(JavaDriver::sorted).orElse("missing");
+        return read.value().map(JavaDriver::sorted).orElse("missing")
+                + (read.isPartial() ? " partial" : "");
     }
 
     private static String fields(MapValue map) {

@@ -113,6 +113,22 @@ final class ScriptedNodes implements AutoCloseable {
             }
             case "page" -> feedPage(exchange);
             case "primaries" -> read(exchange, "n1,n4(for n3),n2", "3/2");
+            case "low-w" -> {
+                if (exchange.getRequestHeaders().containsKey("Coterie-Overlap")) {
+                    exchange.getResponseHeaders().set("Coterie-Partial", "true");
+                }
+                read(exchange, "n1,n2", "2/2");
+            }
+            case "partial-404" -> {
+                exchange.getResponseHeaders().set("Coterie-Partial", "true");
+                exchange.getResponseHeaders().set("Coterie-Coordinator", "n1");
+                problem(exchange, 404, "not-found", "not-applied");
+            }
+            case "partial-result" ->
+                    respond(
+                            exchange,
+                            200,
+                            "{\"status\":200,\"key\":\"k\",\"partialRead\":\"only-fallbacks\",\"siblings\":[]}");
             case "fallbacks" -> read(exchange, "n1,n4(for n3)", "2/2");
             case "no-primary" -> read(exchange, "n4(for n1),n5(for n2)", "2/2");
             case "partial" -> partialWrite(exchange, "");
