@@ -66,7 +66,7 @@ final class SafetyTexts {
                             member.value(), pluralize(partitions, "partition"));
             case Finding.Uncopied(String bucket, int done, int partitions) ->
                     text(
-                            "The n of the bucket '%s' was raised, and its keys are being copied: %s of"
+                            "The n or w of the bucket '%s' has changed, and its keys are being copied: %s of"
                                     + " %s partitions are done. This ends only while all members run.",
                             bucket, done, partitions);
             case Finding.Lagging(Lag.Kind kind, List<NodeId> members) ->

@@ -9,6 +9,7 @@ import { formatBytes, formatCount } from "./words.js";
 const SHOWN_CHARACTERS = 20_000;
 const SHOWN_BYTES = 256;
 const MAX_INDENTATION = 20;
+const PARTIAL_WARNING = "Earlier values may remain, because too few primaries were read. ";
 
 /**
  * Indents the beginning of a JSON text. It works on tokens, because JSON.parse would round long numbers.
@@ -86,7 +87,7 @@ export function keyEditor(bucket, key, initialState, onChanged) {
     try {
       const response = await writeKey(bucket, key, keyState, pendingValue, ttlInput.value.trim());
       if (keyState.isPartial || response.headers.has("Coterie-Partial")) {
-        status += "Earlier values may remain, because too few primaries were read. ";
+        status += PARTIAL_WARNING;
         show(statusLine, status); // the next read may fail
       }
     } catch (failure) {
@@ -109,9 +110,9 @@ export function keyEditor(bucket, key, initialState, onChanged) {
   const mapPanel = h(
     "div",
     {},
-    mapForm(bucket, key, messages, async () => {
+    mapForm(bucket, key, messages, async (isPartial) => {
       onChanged();
-      render(await readKey(bucket, key), "Updated. ");
+      render(await readKey(bucket, key), "Updated. " + (isPartial ? PARTIAL_WARNING : ""));
     }),
   );
   const hasMap = () => !bucket.strong && keyState.values.some((value) => value.type === MAP_TYPE);

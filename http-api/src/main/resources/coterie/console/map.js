@@ -31,7 +31,7 @@ function requestBody(operation, name, value) {
 
 /**
  * @param {Bucket} bucket @param {string} key @param {Element} messages where a failure is shown
- * @param {() => Promise<void>} onUpdated
+ * @param {(isPartial: boolean) => Promise<void>} onUpdated
  */
 export function mapForm(bucket, key, messages, onUpdated) {
   const value = h("input", { dir: "auto" });
@@ -39,12 +39,12 @@ export function mapForm(bucket, key, messages, onUpdated) {
   const operation = h("select", {}, options([...OPERATIONS_WITH_VALUE, ...OPERATIONS_WITHOUT_VALUE]));
   operation.oninput = () => (value.disabled = OPERATIONS_WITHOUT_VALUE.includes(operation.value));
   const sendUpdate = taskHandler(messages, async () => {
-    await sendChecked(pathOf(bucket, key), {
+    const response = await sendChecked(pathOf(bucket, key), {
       method: "POST",
       headers: { "Content-Type": "application/json" },
       body: requestBody(operation.value, name.value, value.value),
     });
-    await onUpdated();
+    await onUpdated(response.headers.has("Coterie-Partial"));
   });
   /** @param {SubmitEvent} event */
   const onSubmit = (event) => (event.preventDefault(), sendUpdate());

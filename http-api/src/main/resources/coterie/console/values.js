@@ -15,7 +15,7 @@ import { sendChecked, pathOf, parseProblem, send } from "./api.js";
 
 /**
  * The result of reading a key. `version` is null unless the key is a strong key that exists.
- * `isPartial` means that fewer than R primaries responded.
+ * `isPartial` means that too few primaries responded.
  * @typedef {{values: Value[], context: ?string, version: ?string, isPartial?: boolean}} KeyState
  */
 
@@ -99,7 +99,9 @@ function parseSiblings(document) {
 export async function parseKeyState(bucket, response) {
   const context = response.headers.get("Coterie-Context");
   const primaries = (response.headers.get("Coterie-Replicas") ?? "").split(",").filter((node) => !node.includes("("));
-  const isPartial = primaries.length < Number(response.headers.get("Coterie-Quorum-Met")?.split("/")[1]);
+  const isPartial =
+    response.headers.has("Coterie-Partial") ||
+    primaries.length < Number(response.headers.get("Coterie-Quorum-Met")?.split("/")[1]);
   if (response.status === 404) return { values: [], context, version: null, isPartial };
   if (response.status >= 400) throw await parseProblem(response);
   if (!bucket.strong) return { values: parseSiblings(await response.text()), context, version: null, isPartial };
@@ -112,9 +114,12 @@ export async function parseKeyState(bucket, response) {
   return { values: [value], context, version: response.headers.get("ETag")?.replace(/^W\//, "") ?? null };
 }
 
+/** The editor replaces what it has read. */
+const READ_HEADERS = { ...ACCEPT_OBJECT_DOCUMENT, "Coterie-Overlap": "true" };
+
 /** @param {Bucket} bucket @param {string} key */
 export const readKey = async (bucket, key) =>
-  parseKeyState(bucket, await send(pathOf(bucket, key), { headers: bucket.strong ? {} : ACCEPT_OBJECT_DOCUMENT }));
+  parseKeyState(bucket, await send(pathOf(bucket, key), { headers: bucket.strong ? {} : READ_HEADERS }));
 
 /**
  * Replaces only the values in `keyState`. A concurrent write survives as a sibling or, for a strong key, causes this

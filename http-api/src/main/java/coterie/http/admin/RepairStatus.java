@@ -56,7 +56,9 @@ public interface RepairStatus {
     /** Reports the writes that replicas may lack. The listener is called once, on any thread. */
     void reportLag(Consumer<LagReport> listener);
 
-    /** Reports the partitions that a raised n has yet to reach, by bucket, in the same way. */
+    /**
+     * Reports the partitions that a change of n or w has yet to reach, by bucket, in the same way.
+     */
     void reportUncopied(Consumer<Map<String, Set<Integer>>> listener);
 
     /**

@@ -125,6 +125,14 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         if (key != null) {
             ObjectDocument.writeKey(key, json);
         }
+        // The commands stop parsing at the context, so these fields precede it.
+        if (result.partialRead() != null) {
+            // Clients before 0.7.0 fail on this field, so reads and map updates omit it.
+            if (result.written() != null) {
+                json.writeBooleanField("partial", true);
+            }
+            json.writeStringField("partialRead", KeyResult.label(result.partialRead()));
+        }
         if (result.context() != null) {
             json.writeStringField("context", result.context());
         }
@@ -134,10 +142,6 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         WriteOutcome.Written written = result.written();
         if (written != null && written.siblingCount() > 0) {
             json.writeNumberField("siblingCount", written.siblingCount());
-        }
-        if (result.partialRead() != null) {
-            json.writeBooleanField("partial", true);
-            json.writeStringField("partialRead", result.partialRead());
         }
         Siblings siblings = result.siblings();
         if (siblings != null) {

@@ -16,7 +16,6 @@ import coterie.replication.api.PutRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.RequestTrace;
-import coterie.replication.api.WriteOptions;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.metadata.ClusterVersion;
@@ -54,7 +53,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
             long timeoutNanos,
             @Nullable RequestTrace trace,
             Consumer<ReadOutcome> listener) {
-        store.get(
+        GetRequest request =
                 new GetRequest(
                         key,
                         context == null ? null : context.context(),
@@ -62,8 +61,8 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                         options.requiredReplicas(),
                         options.kind(),
                         timeoutNanos,
-                        trace),
-                listener);
+                        trace);
+        store.get(options.overlaps() ? request.overlapping() : request, listener);
     }
 
     void put(
@@ -80,12 +79,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                         action,
                         context == null ? null : context.context(),
                         context == null ? null : context.latestMillis(),
-                        new WriteOptions(
-                                options.n(),
-                                options.requiredReplicas(),
-                                options.kind(),
-                                options.precedingR(),
-                                options.overwrite()),
+                        options.write(),
                         timeoutNanos,
                         trace),
                 listener);
@@ -174,7 +168,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
 
     private KeyResult result(Key key, RequestHeaders options, ReadOutcome outcome) {
         return switch (outcome) {
-            case ReadOutcome.Read read -> result(key, read);
+            case ReadOutcome.Read read -> result(key, read).withPartialRead(read.partialRead());
             case Failure failure -> KeyResult.failed(key, problem(key, options, failure, false));
         };
     }
@@ -197,10 +191,11 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
 
     KeyResult result(Key key, KeyWrite action, RequestHeaders options, WriteOutcome outcome) {
         return switch (outcome) {
-            case WriteOutcome.Written _
+            case WriteOutcome.Written written
                     when action instanceof KeyWrite.UpdateMap(MapUpdate update) ->
                     KeyResult.written(key, null)
-                            .expiringAt(update.expiresAtMillis().orElse(Value.NEVER));
+                            .expiringAt(update.expiresAtMillis().orElse(Value.NEVER))
+                            .withPartialRead(written.partialRead());
             case WriteOutcome.Written written -> {
                 meter.recordSiblings(key, written.siblingCount());
                 yield new KeyResult(
@@ -210,7 +205,8 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                         null,
                         null,
                         action.expiresAtMillis(),
-                        written);
+                        written,
+                        written.partialRead());
             }
             case WriteOutcome.NotTouched(ReadOutcome.Read read) ->
                     read.siblings().isAbsent()

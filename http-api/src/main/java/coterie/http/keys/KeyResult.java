@@ -2,6 +2,7 @@ package coterie.http.keys;
 
 import coterie.http.edge.Problem;
 import coterie.http.edge.Subrequests;
+import coterie.replication.api.PartialRead;
 import coterie.replication.api.WriteOutcome;
 import coterie.ring.Key;
 import coterie.storage.version.Siblings;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param siblings the values that a read found, or null
  * @param expiresAtMillis when the written value expires, or {@link Value#NEVER}
  * @param written the outcome of a put, delete or touch of an ordinary key, or null
+ * @param partialRead what the read reached if that was too little, or null
  */
 record KeyResult(
         int status,
@@ -24,7 +26,8 @@ record KeyResult(
         @Nullable Siblings siblings,
         @Nullable Problem problem,
         long expiresAtMillis,
-        WriteOutcome.@Nullable Written written)
+        WriteOutcome.@Nullable Written written,
+        @Nullable PartialRead partialRead)
         implements Subrequests.Result {
     KeyResult(
             int status,
@@ -32,11 +35,16 @@ record KeyResult(
             @Nullable String context,
             @Nullable Siblings siblings,
             @Nullable Problem problem) {
-        this(status, key, context, siblings, problem, Value.NEVER, null);
+        this(status, key, context, siblings, problem, Value.NEVER, null, null);
     }
 
     KeyResult expiringAt(long millis) {
-        return new KeyResult(status, key, context, siblings, problem, millis, written);
+        return new KeyResult(status, key, context, siblings, problem, millis, written, partialRead);
+    }
+
+    KeyResult withPartialRead(@Nullable PartialRead read) {
+        return new KeyResult(
+                status, key, context, siblings, problem, expiresAtMillis, written, read);
     }
 
     static KeyResult written(Key key, @Nullable String context) {
@@ -52,12 +60,9 @@ record KeyResult(
         return siblings == null ? 0 : siblings.heapBytes();
     }
 
-    /** The value of {@code Coterie-Partial-Read}, or null unless this is a partial write. */
-    @Nullable String partialRead() {
-        if (written == null || written.partialRead() == null) {
-            return null;
-        }
-        return switch (written.partialRead()) {
+    /** The value of {@code Coterie-Partial-Read}. */
+    static String label(PartialRead read) {
+        return switch (read) {
             case SOME_PRIMARIES -> "some-primaries";
             case ONLY_FALLBACKS -> "only-fallbacks";
             case NO_QUORUM -> "no-quorum";

@@ -308,10 +308,7 @@ public final class KeyRoutes {
             if (written.siblingCount() > 0) {
                 exchange.header(RequestHeaders.SIBLINGS, Integer.toString(written.siblingCount()));
             }
-            if (result.partialRead() != null) {
-                exchange.header(RequestHeaders.PARTIAL, "true");
-                exchange.header("Coterie-Partial-Read", result.partialRead());
-            }
+            ReadResponseWriter.addPartialHeaders(exchange, written.partialRead());
             exchange.end(204);
         } else if (outcome instanceof WriteOutcome.NotTouched(ReadOutcome.Read read)
                 && read.siblings().isAbsent()) {

@@ -85,7 +85,8 @@ public final class ListRoute {
             ListRequest request = parseListRequest(parameters, bucket, options);
             addCoordinatorHeaders(exchange);
             listKeys.accept(
-                    request, outcome -> exchange.runOnEventLoop(() -> respond(exchange, outcome)));
+                    options.overlaps() ? request.overlapping() : request,
+                    outcome -> exchange.runOnEventLoop(() -> respond(exchange, outcome)));
         } else {
             int limit =
                     parseLimit(

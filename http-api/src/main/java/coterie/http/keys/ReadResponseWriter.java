@@ -7,6 +7,7 @@ import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestTarget;
+import coterie.replication.api.PartialRead;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.ReadOutcome;
 import coterie.ring.Key;
@@ -38,6 +39,7 @@ final class ReadResponseWriter {
                             HttpHeaders.ACCEPT,
                             RequestHeaders.N,
                             RequestHeaders.R,
+                            RequestHeaders.OVERLAP,
                             RequestHeaders.QUORUM,
                             RequestHeaders.CONTEXT,
                             RequestHeaders.CONSISTENCY,
@@ -99,9 +101,17 @@ final class ReadResponseWriter {
                 });
     }
 
+    static void addPartialHeaders(HttpExchange exchange, @Nullable PartialRead read) {
+        if (read != null) {
+            exchange.header(RequestHeaders.PARTIAL, "true");
+            exchange.header("Coterie-Partial-Read", KeyResult.label(read));
+        }
+    }
+
     private static void addReadHeaders(HttpExchange exchange, ReadOutcome.Read read, String token) {
         exchange.header(HttpHeaders.VARY, VARY_HEADERS);
         addReceiptHeaders(exchange, read.receipt());
+        addPartialHeaders(exchange, read.partialRead());
         if (!read.siblings().context().isEmpty()) {
             exchange.header(RequestHeaders.CONTEXT, token);
         }

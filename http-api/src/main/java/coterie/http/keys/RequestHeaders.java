@@ -8,12 +8,14 @@ import coterie.http.edge.VersionGate;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.WriteOptions;
 import coterie.replication.membership.ClusterView;
 import coterie.storage.StoredRecord;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpHeaders;
 import java.math.BigInteger;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,9 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param kind the requested kind of quorum, or null for the bucket's
  * @param context the opaque context, or null
  * @param timeoutNanos the time after which the request fails
- * @param precedingR the R of the read that a write may need, or null for the bucket's
- * @param overwrite whether a put without a context replaces the values, or null for the bucket's
- *     choice
+ * @param overlaps whether a read must overlap the bucket's writes
+ * @param write all options of a write, after {@link #withWriteOptions}
  */
 public record RequestHeaders(
         @Nullable Integer n,
@@ -34,8 +35,8 @@ public record RequestHeaders(
         Quorum.@Nullable Kind kind,
         @Nullable String context,
         long timeoutNanos,
-        @Nullable ReplicaCount precedingR,
-        @Nullable Boolean overwrite) {
+        boolean overlaps,
+        WriteOptions write) {
 
     public static final CharSequence N = HttpHeaders.createOptimized("Coterie-N");
     public static final CharSequence R = HttpHeaders.createOptimized("Coterie-R");
@@ -46,6 +47,7 @@ public record RequestHeaders(
             HttpHeaders.createOptimized("Coterie-Consistency");
     public static final CharSequence SESSION = HttpHeaders.createOptimized("Coterie-Session");
     public static final CharSequence OVERWRITE = HttpHeaders.createOptimized("Coterie-Overwrite");
+    public static final CharSequence OVERLAP = HttpHeaders.createOptimized("Coterie-Overlap");
     public static final CharSequence SIBLINGS = HttpHeaders.createOptimized("Coterie-Siblings");
 
     RequestHeaders(
@@ -53,8 +55,9 @@ public record RequestHeaders(
             @Nullable ReplicaCount requiredReplicas,
             Quorum.@Nullable Kind kind,
             @Nullable String context,
-            long timeoutNanos) {
-        this(n, requiredReplicas, kind, context, timeoutNanos, null, null);
+            long timeoutNanos,
+            boolean overlaps) {
+        this(n, requiredReplicas, kind, context, timeoutNanos, overlaps, WriteOptions.DEFAULT);
     }
 
     /**
@@ -62,31 +65,31 @@ public record RequestHeaders(
      * expect.
      */
     RequestHeaders withWriteOptions(MultiMap headers) {
-        String text = HeaderValues.singleValue(headers, OVERWRITE);
-        if (text != null && !text.equalsIgnoreCase("true") && !text.equalsIgnoreCase("false")) {
-            throw HeaderValues.invalidValue(OVERWRITE, text, "true or false");
-        }
         ReplicaCount r;
         try {
             r = parseReplicaCount(R, headers.get(R));
         } catch (RequestRejectedException _) {
             r = null;
         }
-        return new RequestHeaders(
-                n,
-                requiredReplicas,
-                kind,
-                context,
-                timeoutNanos,
-                r,
-                text == null ? null : Boolean.valueOf(text));
+        return with(
+                new WriteOptions(n, requiredReplicas, kind, r, parseBoolean(headers, OVERWRITE)));
     }
 
     RequestHeaders withOverwrite(@Nullable Boolean replaces) {
-        return replaces == null
-                ? this
-                : new RequestHeaders(
-                        n, requiredReplicas, kind, context, timeoutNanos, precedingR, replaces);
+        return replaces == null ? this : with(write.withOverwrite(replaces));
+    }
+
+    private RequestHeaders with(WriteOptions options) {
+        return new RequestHeaders(
+                n, requiredReplicas, kind, context, timeoutNanos, overlaps, options);
+    }
+
+    private static @Nullable Boolean parseBoolean(MultiMap headers, CharSequence name) {
+        String text = HeaderValues.singleValue(headers, name);
+        if (text != null && !text.equalsIgnoreCase("true") && !text.equalsIgnoreCase("false")) {
+            throw HeaderValues.invalidValue(name, text, "true or false");
+        }
+        return text == null ? null : Boolean.valueOf(text);
     }
 
     /** Marks the response to a request that succeeded with fewer replicas than it should cover. */
@@ -134,13 +137,15 @@ public record RequestHeaders(
                         requiredReplicas,
                         parseQuorumKind(HeaderValues.singleValue(headers, QUORUM)),
                         HeaderValues.singleValue(headers, CONTEXT),
-                        HeaderValues.timeoutNanos(headers));
+                        HeaderValues.timeoutNanos(headers),
+                        Objects.requireNonNullElse(parseBoolean(headers, OVERLAP), false));
         return isSession ? options.withSessionQuorum(kind, properties, members) : options;
     }
 
     /** The options of a request for strong keys, which chooses only its timeout. */
     static RequestHeaders timeoutOnly(MultiMap headers) {
-        return new RequestHeaders(null, null, null, null, HeaderValues.timeoutNanos(headers));
+        return new RequestHeaders(
+                null, null, null, null, HeaderValues.timeoutNanos(headers), false);
     }
 
     private static int maxN(int members) {
@@ -199,7 +204,7 @@ public record RequestHeaders(
             violation = (isWrite ? W : R) + " is " + requestedCount;
         } else {
             return new RequestHeaders(
-                    null, requiredReplicas, Quorum.Kind.SESSION, context, timeoutNanos);
+                    null, requiredReplicas, Quorum.Kind.SESSION, context, timeoutNanos, overlaps);
         }
         String detail =
                 violation

@@ -188,7 +188,7 @@ class RepairRoutesTest {
                 .isEqualTo("n1,n4(for n2)");
         for (String kind : List.of("sloppy", "strict")) {
             api.put("/v1/kv/b/k", "y", "Coterie-Quorum: " + kind);
-            assertThat(api.store.puts.getLast().kind())
+            assertThat(api.store.puts.getLast().options().kind())
                     .hasToString(kind.toUpperCase(java.util.Locale.ROOT));
         }
     }

@@ -92,6 +92,7 @@ class ResponseHeadersTest {
                         "accept",
                         "Coterie-N",
                         "Coterie-R",
+                        "Coterie-Overlap",
                         "Coterie-Quorum",
                         "Coterie-Context",
                         "Coterie-Consistency",

@@ -15,6 +15,7 @@ import coterie.http.edge.TrustedProxies;
 import coterie.replication.api.Failure;
 import coterie.replication.api.PartialRead;
 import coterie.replication.api.QuorumReceipt;
+import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.Command;
@@ -23,6 +24,7 @@ import coterie.ring.Epoch;
 import coterie.ring.await.Await;
 import coterie.security.Secrets;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.Siblings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -137,6 +139,27 @@ class BatchRouteTest {
         assertThat(results.valueStream().map(result -> result.path("partial").asBoolean()))
                 .containsExactly(true, false);
         assertThat(results.findValuesAsText("partialRead")).containsExactly(name);
+    }
+
+    @Test
+    void partialReadsAndMapUpdatesLackTheFieldThatReleasedClientsReject() {
+        QuorumReceipt receipt = api.store.receipt(2);
+        api.store.nextWrite =
+                new WriteOutcome.Written(CausalContext.EMPTY, receipt)
+                        .asPartial(PartialRead.SOME_PRIMARIES);
+        api.store.nextRead =
+                new ReadOutcome.Read(
+                        Siblings.NONE,
+                        receipt,
+                        null,
+                        new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE));
+
+        JsonNode results =
+                sendBatch(List.of(op("get", "a", ""), op("update", "a", ",'clear':['f']")));
+
+        assertThat(results.findValuesAsText("partialRead"))
+                .containsExactly("no-quorum", "some-primaries");
+        assertThat(results.findValues("partial")).isEmpty();
     }
 
     @Test
@@ -284,7 +307,7 @@ class BatchRouteTest {
 
         assertThat(statuses(sendBatch(putAndGet, "Coterie-W: all", "Coterie-R: 4")))
                 .containsExactly(204, 400);
-        assertThat(api.store.puts.getFirst().w()).isEqualTo(ReplicaCount.Symbolic.ALL);
+        assertThat(api.store.puts.getFirst().options().w()).isEqualTo(ReplicaCount.Symbolic.ALL);
     }
 
     @Test

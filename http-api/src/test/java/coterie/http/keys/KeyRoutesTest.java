@@ -330,8 +330,8 @@ class KeyRoutesTest {
                 "coterie-quorum: strict",
                 "Coterie-Consistency: eventual");
         var put = api.store.puts.getLast();
-        assertThat(put.n()).isNull();
-        assertThat(put.w()).isEqualTo(new ReplicaCount.Exactly(3));
+        assertThat(put.options().n()).isNull();
+        assertThat(put.options().w()).isEqualTo(new ReplicaCount.Exactly(3));
         assertThat(put.context()).isNull();
         assertThat(put.timeoutNanos()).isEqualTo(5_000_000_000L);
     }

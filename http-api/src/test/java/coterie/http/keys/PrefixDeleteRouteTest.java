@@ -7,7 +7,7 @@ import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
 import coterie.replication.api.Failure;
-import coterie.replication.api.Quorum;
+import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
@@ -17,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PrefixDeleteRouteTest {
@@ -79,7 +78,6 @@ class PrefixDeleteRouteTest {
         assertThat(deleted.join().status()).isEqualTo(200);
         assertThat(api.request("GET", "/v1/kv/b/k").json().findValuesAsText("text"))
                 .containsExactly("concurrent");
-        assertThat(api.store.listRequests.getFirst().r()).isEqualTo(ReplicaCount.Symbolic.QUORUM);
     }
 
     @Test
@@ -100,23 +98,31 @@ class PrefixDeleteRouteTest {
     void pageIsPartialIfTooFewPrimariesCanBeRead(boolean isPrimaryLost)
             throws InterruptedException {
         store("/v1/kv/b", "k");
-        api.store.fallbackForN2 = new NodeId("n4");
+        ReadOutcome partial =
+                new ReadOutcome.Read(
+                        api.store.siblings(api.store.puts.getLast().key()),
+                        api.store.receipt(2),
+                        null,
+                        new Failure.QuorumNotMet(
+                                2,
+                                1,
+                                List.of(
+                                        new Failure.ReplicaReport(
+                                                api.store.receipt(2).replicas().get(1),
+                                                Failure.ReplicaState.UNREACHABLE)),
+                                Failure.Outcome.NOTHING_DONE));
+        api.store.nextRead = partial;
         api.store.holdsResponses = true;
         CompletableFuture<RawClient.Response> deleted =
                 CompletableFuture.supplyAsync(() -> api.request("DELETE", "/v1/kv/b?all=true"));
-        Runnable sloppyRead = api.store.heldResponses.take();
+        Runnable firstRead = api.store.heldResponses.take();
         api.store.holdsResponses = false;
-        api.store.fallbackForN2 = null;
-        if (isPrimaryLost) {
-            api.store.nextRead =
-                    new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE);
-        }
+        api.store.nextRead = isPrimaryLost ? partial : null;
 
-        sloppyRead.run();
+        firstRead.run();
 
         assertThat(deleted.join().json().has("partial")).isEqualTo(isPrimaryLost);
         assertThat(deleted.join().text()).contains("\"deleted\":1", "[\"n2\"]");
-        assertThat(api.store.gets.getLast().kind()).isEqualTo(Quorum.Kind.LOCAL);
     }
 
     @Test
@@ -178,24 +184,15 @@ class PrefixDeleteRouteTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            value = {
-                "{\"r\":1}|2",
-                "{\"w\":1}|3",
-                "{\"r\":1,\"w\":3}|1",
-                "{\"n\":5,\"r\":5}|3",
-                "{\"n\":2,\"r\":1}|2"
-            })
-    void listingOverlapsWritesAndReadsTryAllPrimaries(String properties, int replicas) {
-        api.store.commit(new Command.SetStrongCopies(3));
+    @ValueSource(strings = {"{}", "{\"r\":1}", "{\"r\":1,\"w\":3}"})
+    void listingOverlapsWritesAndReadsTryAllPrimaries(String properties) {
         api.put("/v1/buckets/b", properties);
         store("/v1/kv/b", "k");
 
         api.request("DELETE", "/v1/kv/b?all=true");
 
-        assertThat(api.store.listRequests.getLast().r().resolve(3)).isEqualTo(replicas);
-        assertThat(api.store.gets.getLast().r().resolve(3))
-                .isEqualTo(Math.min(3, api.store.metadata().bucket("b").n()));
+        assertThat(api.store.listRequests.getLast().needsOverlap()).isTrue();
+        assertThat(api.store.listRequests.getLast().r()).isNull();
+        assertThat(api.store.gets.getLast().r()).isEqualTo(new ReplicaCount.Exactly(3));
     }
 }

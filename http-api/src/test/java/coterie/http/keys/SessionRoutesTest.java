@@ -30,7 +30,7 @@ class SessionRoutesTest {
         assertThat(api.request("GET", KEY_PATH, header, "Coterie-Quorum: strict").text())
                 .isEqualTo("x");
 
-        assertThat(api.store.puts.getLast().kind()).isEqualTo(Quorum.Kind.SESSION);
+        assertThat(api.store.puts.getLast().options().kind()).isEqualTo(Quorum.Kind.SESSION);
         assertThat(api.store.gets.getLast().kind()).isEqualTo(Quorum.Kind.SESSION);
         assertThat(api.request("GET", KEY_PATH).header("Coterie-Session")).isNull();
     }
