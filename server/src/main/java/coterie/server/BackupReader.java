@@ -239,7 +239,7 @@ public final class BackupReader implements AutoCloseable {
         Map<String, Long> missing = new LinkedHashMap<>();
         metadata.buckets()
                 .forEach((name, properties) ->
-                        missing.put(name, missingOrdinary.apply(properties.n())));
+                        missing.put(name, missingOrdinary.apply(fewestReplicas(properties))));
         missing.put("all without properties", missingOrdinary.apply(BucketProperties.DEFAULT.n()));
         if (metadata.strong().isInUse()) {
             int n = metadata.strong().replicaCount();
@@ -252,6 +252,16 @@ public final class BackupReader implements AutoCloseable {
                 .filter(bucket -> bucket.getValue() > 0)
                 .map(bucket -> bucket.getKey() + ": " + bucket.getValue() + " partitions")
                 .toList();
+    }
+
+    /**
+     * While n is being raised, keys may be on the earlier replicas only. Before version 0.7, an
+     * earlier n does not mean that a change is in progress.
+     */
+    private int fewestReplicas(BucketProperties bucket) {
+        return metadata.supports(ClusterVersion.V0_7)
+                ? bucket.earlierN().with(bucket.n()).values().getFirst()
+                : bucket.n();
     }
 
     private long countMissingPartitions(Function<PartitionId, List<NodeId>> replicas) {

@@ -44,6 +44,9 @@ public final class ApiClient {
 
     public static final String TIMEOUT_HEADER = "Coterie-Timeout-Ms";
 
+    /** Makes a read without an R of its own overlap the bucket's writes. */
+    public static final String OVERLAP_HEADER = "Coterie-Overlap";
+
     /** Exceeds the longest timeout that a request may specify. */
     public static final Duration LONGEST_TIMEOUT = Duration.ofSeconds(70);
 
@@ -175,9 +178,22 @@ public final class ApiClient {
             return headers.apply(name);
         }
 
-        /** For the response to a delete or an overwrite. */
+        public boolean isPartial() {
+            return header("Coterie-Partial") != null;
+        }
+
+        /** For the response to a read or a touch, including a 404. Returns this response. */
+        public ApiResponse warnIfStale() {
+            if (isPartial()) {
+                System.err.println(
+                        "coterie: warning: too few replicas responded, so the read may have missed writes");
+            }
+            return this;
+        }
+
+        /** For the response to a write. */
         public void warnIfPartial() {
-            if (header("Coterie-Partial") != null) {
+            if (isPartial()) {
                 System.err.println(
                         "coterie: warning: too few replicas responded, so earlier values may survive");
             }
@@ -415,8 +431,19 @@ public final class ApiClient {
         }
     }
 
-    /** Returns the bucket's read quorum R, raised if necessary so that R + W exceeds N. */
-    public String overlappingReadQuorum(String bucket, Map<String, String> headers) {
+    /**
+     * Returns null if every node makes reads overlap writes by itself, which an explicit R would
+     * prevent. Before cluster version 0.7, returns the bucket's r, raised so that R + W exceeds N.
+     */
+    public @Nullable String readQuorumForOlderNodes(String bucket, Map<String, String> headers) {
+        ApiResponse upgrade = request("GET", "/v1/cluster/upgrade", headers, null);
+        if (upgrade.status() == 200
+                && !ResponseJson.parse(upgrade.body())
+                        .path("clusterVersion")
+                        .asText("0.1")
+                        .matches("0\\.[1-6]")) {
+            return null;
+        }
         JsonNode properties = bucketProperties(bucket, headers);
         int n = properties.path("n").asInt();
         int w = quorumSize(properties.path("w"), n);

@@ -77,7 +77,8 @@ public final class BucketCommand implements Subcommand {
 
     @Option(
             names = "--forget-earlier-n",
-            description = "ignore the earlier values of n, even if keys were written with them")
+            description =
+                    "end a change of n or w at once, which can hide keys; it also ends by itself")
     private boolean forgetsEarlierN;
 
     @Override

@@ -52,8 +52,10 @@ public final class DeleteCommand implements Subcommand {
                 && !headers.containsKey("Coterie-N")
                 && !headers.containsKey("Coterie-Consistency")) {
             try {
-                headers.put(
-                        "Coterie-R", api.overlappingReadQuorum(keyParameters.bucket(), headers));
+                ClientOptions.Consistency.putIfNotNull(
+                        headers,
+                        "Coterie-R",
+                        api.readQuorumForOlderNodes(keyParameters.bucket(), headers));
             } catch (ProblemException _) {
                 // The bucket's r applies, and the delete reports any problem that affects it too.
             }

@@ -79,7 +79,7 @@ public final class GetCommand implements Subcommand {
                         : keyParameters.path(space)
                                 + "?replica="
                                 + KeyParameters.percentEncode(member);
-        ApiClient.ApiResponse response = read(target, headers).requireSuccess();
+        ApiClient.ApiResponse response = read(target, headers).warnIfStale().requireSuccess();
         try (StandardOutput console = new StandardOutput()) {
             console.write(
                     json && space == KeySpacePath.STRONG

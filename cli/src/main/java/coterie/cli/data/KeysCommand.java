@@ -74,7 +74,8 @@ public final class KeysCommand implements Subcommand {
             printRange(api, headers);
             return 0;
         }
-        if (readQuorum.r() == null) {
+        boolean needsOverlap = readQuorum.r() == null && strong.keySpace() == KeySpacePath.ORDINARY;
+        if (needsOverlap) {
             headers =
                     KeyPages.completeListing(
                             headers,
@@ -84,9 +85,7 @@ public final class KeysCommand implements Subcommand {
         try {
             printKeys(api, headers);
         } catch (ProblemException e) {
-            if (!e.hasCode("quorum-not-met")
-                    || readQuorum.r() != null
-                    || !headers.containsKey("Coterie-R")) {
+            if (!e.hasCode("quorum-not-met") || !needsOverlap) {
                 throw e;
             }
             pages.warning().print(String.valueOf(e.getMessage()));

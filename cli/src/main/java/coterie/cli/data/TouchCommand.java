@@ -51,7 +51,9 @@ public final class TouchCommand implements Subcommand {
         fencingToken.addTo(headers);
         expiry.addTo(headers);
         ApiClient api = client.client();
-        api.request("PATCH", keyParameters.path(api, space), headers, null).requireSuccess();
+        api.request("PATCH", keyParameters.path(api, space), headers, null)
+                .warnIfStale()
+                .requireSuccess();
         return 0;
     }
 }

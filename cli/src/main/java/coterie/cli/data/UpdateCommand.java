@@ -126,7 +126,8 @@ public final class UpdateCommand implements Subcommand {
                                 + (force ? "?force=true" : ""),
                         headers,
                         update.toString().getBytes(UTF_8))
-                .requireSuccess();
+                .requireSuccess()
+                .warnIfPartial();
         return 0;
     }
 

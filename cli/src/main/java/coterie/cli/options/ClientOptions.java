@@ -278,14 +278,14 @@ public final class ClientOptions {
         }
 
         /**
-         * Returns {@code --r} if it is set. Otherwise returns a read quorum that is large enough to
-         * list all keys, or null for strong keys.
+         * Returns {@code --r} if it is set. Otherwise returns null, unless older nodes need an R to
+         * list all keys.
          */
         public @Nullable String quorumForListing(
                 ApiClient api, KeySpacePath space, String bucket, Timeout timeout) {
             return r != null || space == KeySpacePath.STRONG
                     ? r
-                    : api.overlappingReadQuorum(bucket, timeout.headers());
+                    : api.readQuorumForOlderNodes(bucket, timeout.headers());
         }
     }
 

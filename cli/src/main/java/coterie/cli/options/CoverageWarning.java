@@ -46,7 +46,7 @@ public final class CoverageWarning {
         }
     }
 
-    public void print(String reason) {
+    public synchronized void print(String reason) {
         if (!isPrinted) {
             isPrinted = true;
             System.err.println("coterie: warning: " + consequence + ": " + reason);

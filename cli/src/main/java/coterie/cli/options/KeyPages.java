@@ -42,6 +42,7 @@ public final class KeyPages {
 
     private final CoverageWarning warning = new CoverageWarning("keys may be missing");
     private boolean isPartial;
+    private boolean mayLackKeys;
 
     public KeyPages() {}
 
@@ -64,13 +65,25 @@ public final class KeyPages {
     }
 
     /**
-     * Returns headers with which a listing needs this R, and also reads the other replicas. The R
-     * is explicit because nodes before 0.5.0 default to one replica.
+     * Whether a page was partial and lacked replicas. With all replicas, it can only have too many
+     * keys.
+     */
+    public boolean mayLackKeys() {
+        return mayLackKeys;
+    }
+
+    /**
+     * Returns headers with which a listing needs this R, and also reads the other replicas. Without
+     * an R, it needs enough replicas to overlap the bucket's writes.
      */
     public static Map<String, String> completeListing(
             Map<String, String> headers, @Nullable String r) {
         Map<String, String> all = new HashMap<>(headers);
-        ClientOptions.Consistency.putIfNotNull(all, "Coterie-R", r);
+        if (r == null) {
+            all.put(ApiClient.OVERLAP_HEADER, "true");
+        } else {
+            all.put("Coterie-R", r);
+        }
         if ("1".equals(r) || "one".equals(r)) {
             // A listing with R = 1 reads only one replica, unless it names another N.
             all.put("Coterie-N", "1");
@@ -112,6 +125,7 @@ public final class KeyPages {
             document.path("keys").forEach(key -> keys.add(key.asText()));
             warning.check(document);
             isPartial |= document.path("partial").asBoolean();
+            mayLackKeys |= document.path("partial").asBoolean() && document.has("missingReplicas");
             onPage.accept(keys);
             after = document.hasNonNull("next") ? document.get("next").asText() : null;
         } while (after != null);

@@ -43,7 +43,7 @@ public final class BatchClient {
      * @param line its JSON, which begins with the status
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    public record Result(int status, @Nullable String context, byte[] line) {
+    public record Result(int status, @Nullable String context, boolean isPartial, byte[] line) {
 
         public boolean isFound() {
             return status == 200 || status == 300;
@@ -198,16 +198,19 @@ public final class BatchClient {
                 throw new IOException("a result does not begin with its status");
             }
             int status = parser.nextIntValue(0);
+            boolean isPartial = false;
             for (String name = parser.nextFieldName();
                     name != null;
                     name = parser.nextFieldName()) {
                 if (name.equals("context")) {
-                    return new Result(status, parser.nextTextValue(), line);
+                    return new Result(status, parser.nextTextValue(), isPartial, line);
                 }
+                // A node writes this field before the context.
+                isPartial |= name.equals("partialRead");
                 parser.nextToken();
                 parser.skipChildren();
             }
-            return new Result(status, null, line);
+            return new Result(status, null, isPartial, line);
         }
     }
 

@@ -89,6 +89,7 @@ final class BatchImport {
                 target.readHeaders(),
                 current -> {
                     PendingLine line = unread.next();
+                    target.warnIfPartial(current.isPartial());
                     if (!current.isFound() && current.status() != 404) {
                         return true;
                     }

@@ -183,8 +183,16 @@ final class ClusterExport {
                 pages,
                 readQuorum,
                 false,
+                () -> onPartialRead(part),
                 headers,
                 new ExportCommand.Output(out.bytes(), out.after(), onPage, out.onDeleted()));
+    }
+
+    private void onPartialRead(BucketPart part) {
+        if (buckets.unreachableMembers().isEmpty()) {
+            throw ExportCommand.partialReadError().withSuffix("; run the command again");
+        }
+        omissions.add(Omissions.Kind.INCOMPLETE_BUCKET, part.bucket());
     }
 
     /** Reads can succeed without a region, for example if there are more regions than N. */

@@ -54,6 +54,9 @@ public final class ExportCommand implements Subcommand {
      */
     private static final int CONCURRENT_READS = 8;
 
+    private static final String LOWER_R_ADVICE =
+            "\nThe export is incomplete. A lower --r may succeed, but can miss keys.";
+
     private static final List<String> BUCKET_OPTIONS =
             List.of("--prefix", "--strong", "--r", "--timeout-ms", "--allow-missing");
 
@@ -120,6 +123,7 @@ public final class ExportCommand implements Subcommand {
                     pages,
                     readQuorum.quorumForListing(api, space, pages.bucket(), timeout),
                     readQuorum.r() == null,
+                    this::onPartialRead,
                     timeout.headers(),
                     new Output(
                             console::write,
@@ -128,8 +132,7 @@ public final class ExportCommand implements Subcommand {
                             _ -> deleted.incrementAndGet()));
         } catch (ProblemException e) {
             throw space == KeySpacePath.ORDINARY && e.hasCode("quorum-not-met")
-                    ? e.withSuffix(
-                            "\nThe export is incomplete. A lower --r may succeed, but can miss keys.")
+                    ? e.withSuffix(LOWER_R_ADVICE)
                     : e;
         }
         if (deleted.get() > 0) {
@@ -155,6 +158,17 @@ public final class ExportCommand implements Subcommand {
                             + "; export the bucket there too. --allow-missing accepts this");
         }
         return 0;
+    }
+
+    private void onPartialRead() {
+        if (readQuorum.r() == null) {
+            throw partialReadError().withSuffix(LOWER_R_ADVICE);
+        }
+        pages.warning().print("too few replicas responded");
+    }
+
+    static ProblemException partialReadError() {
+        return new ProblemException("incomplete: too few replicas responded to find every write");
     }
 
     private ApiClient readerOfOrdinaryKeys(ApiClient api) {
@@ -229,7 +243,9 @@ public final class ExportCommand implements Subcommand {
             Consumer<Key> onDeleted) {}
 
     /**
+     * @param r null to overlap the bucket's writes
      * @param triesAllPrimaries whether reads use {@code r} only once a replica is unavailable
+     * @param onPartial runs before the result of a partial listing or read is written
      */
     static void export(
             ApiClient api,
@@ -237,6 +253,7 @@ public final class ExportCommand implements Subcommand {
             KeyPages pages,
             @Nullable String r,
             boolean triesAllPrimaries,
+            Runnable onPartial,
             Map<String, String> headers,
             Output out) {
         Map<String, String> listHeaders = headers;
@@ -244,6 +261,9 @@ public final class ExportCommand implements Subcommand {
         if (space == KeySpacePath.ORDINARY) {
             readHeaders.put("Accept", ApiClient.OBJECT_DOCUMENT_TYPE);
             ClientOptions.Consistency.putIfNotNull(readHeaders, "Coterie-R", r);
+            if (r == null) {
+                readHeaders.put(ApiClient.OVERLAP_HEADER, "true");
+            }
             // List with the same R as the reads,
             // so that the listing misses no key that they would find.
             listHeaders = KeyPages.completeListing(headers, r);
@@ -257,10 +277,21 @@ public final class ExportCommand implements Subcommand {
                             pages.bucket(),
                             readHeaders,
                             triesAllPrimaries && space == KeySpacePath.ORDINARY,
+                            onPartial,
                             pages.warning(),
                             readers,
                             out);
-            pages.forEach(api, space, listHeaders, out.after(), export::print);
+            pages.forEach(
+                    api,
+                    space,
+                    listHeaders,
+                    out.after(),
+                    keys -> {
+                        if (pages.mayLackKeys()) {
+                            onPartial.run();
+                        }
+                        export.print(keys);
+                    });
         }
     }
 
@@ -271,6 +302,7 @@ public final class ExportCommand implements Subcommand {
             String bucket,
             Map<String, String> headers,
             boolean triesAllPrimaries,
+            Runnable onPartial,
             CoverageWarning warning,
             ExecutorService readers,
             Output out) {
@@ -321,6 +353,9 @@ public final class ExportCommand implements Subcommand {
                             .toList(),
                     readHeaders(),
                     result -> {
+                        if (result.isPartial()) {
+                            return false;
+                        }
                         String key = listed.next();
                         if (result.isFound()) {
                             out.bytes().accept(result.document());
@@ -349,9 +384,13 @@ public final class ExportCommand implements Subcommand {
                     }
                     response = startRead(key).get();
                 }
-                if (triesAllPrimaries && response.isProblem("quorum-not-met")) {
+                if (triesAllPrimaries
+                        && (response.isPartial() || response.isProblem("quorum-not-met"))) {
                     warning.print("not all replicas respond");
                     response = startRead(key).get();
+                }
+                if (response.isPartial()) {
+                    onPartial.run();
                 }
                 print(key, response);
             }

@@ -5,6 +5,7 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.options.ClientOptions;
+import coterie.cli.options.CoverageWarning;
 import coterie.cli.options.ExpiryOptions;
 import coterie.cli.records.ExportLine;
 import java.io.IOException;
@@ -51,6 +52,7 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
      * @param otherValue what happens to a key that has another value
      * @param properties the bucket's properties, once a line has needed them
      * @param wholeKeys writes what ordinary requests cannot
+     * @param warning reports the first partial read
      */
     public record Target(
             ApiClient client,
@@ -60,12 +62,17 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
             Map<String, String> writeHeaders,
             OtherValue otherValue,
             AtomicReference<@Nullable JsonNode> properties,
-            WholeKeyImport wholeKeys) {
+            WholeKeyImport wholeKeys,
+            CoverageWarning warning) {
 
         public Target {
             // The siblings of a line must not replace each other, whatever the bucket's default.
             writeHeaders = new LinkedHashMap<>(writeHeaders);
             writeHeaders.put("Coterie-Overwrite", "false");
+            if (space == KeySpacePath.ORDINARY) {
+                readHeaders = new LinkedHashMap<>(readHeaders);
+                readHeaders.put(ApiClient.OVERLAP_HEADER, "true");
+            }
         }
 
         public Target(
@@ -82,7 +89,8 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
                     writeHeaders,
                     OtherValue.REPLACE,
                     new AtomicReference<>(),
-                    new WholeKeyImport());
+                    new WholeKeyImport(),
+                    new CoverageWarning("earlier values may survive"));
         }
 
         /** Returns a target in which no value is overwritten. */
@@ -104,7 +112,8 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
                     writeHeaders,
                     otherValue,
                     new AtomicReference<>(),
-                    new WholeKeyImport());
+                    new WholeKeyImport(),
+                    new CoverageWarning("earlier values may survive"));
         }
 
         boolean isRestore() {
@@ -120,7 +129,16 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
             Map<String, String> headers = new LinkedHashMap<>(readHeaders);
             headers.put("Accept", ApiClient.OBJECT_DOCUMENT_TYPE);
             ClientOptions.Consistency.putIfNotNull(headers, "Coterie-Context", context);
-            return client.request("GET", path, headers, null).requireSuccessOrNotFound();
+            ApiClient.ApiResponse response =
+                    client.request("GET", path, headers, null).requireSuccessOrNotFound();
+            warnIfPartial(response.isPartial());
+            return response;
+        }
+
+        void warnIfPartial(boolean isPartial) {
+            if (isPartial) {
+                warning.print("too few replicas responded");
+            }
         }
 
         /** Deletes the values that the context covers, and returns the context of the delete. */

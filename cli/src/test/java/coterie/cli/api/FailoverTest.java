@@ -135,6 +135,7 @@ class FailoverTest {
 
         assertThat(requests)
                 .containsExactly(
+                        "GET /v1/cluster/upgrade",
                         "GET /v1/buckets/b",
                         "GET /v1/kv/b?limit=1000&prefix=a%2Bb",
                         "GET /v1/node",
