@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.ListRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumChange;
 import coterie.replication.api.QuorumSpec;
@@ -16,7 +17,10 @@ import coterie.ring.property.Property;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Compares the rules with every set of nodes that could respond, for random series of settings. */
 class QuorumRulesTest {
@@ -167,5 +171,37 @@ class QuorumRulesTest {
                             .map(quorum -> series.successes(quorum, true))
                             .containsOnly(series.successes(own, true));
                 });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "3, 1, 2, 3, , SLOPPY, 2",
+        "3, 1, 1, 3, , SLOPPY, 3",
+        "3, 3, 2, 3, , SLOPPY, 3",
+        "3, 1, 3, 3, , SLOPPY, 1",
+        "3, 1, 3, 3, , SESSION, 2",
+        "5, 1, 2, 3, , SLOPPY, 2",
+        "3, 2, 2, 3, 1, SLOPPY, 1"
+    })
+    void onlyAnOverlappingListingRequiresTheOverlap(
+            int n,
+            int r,
+            int w,
+            int members,
+            @Nullable Integer requestedN,
+            Quorum.Kind kind,
+            int required) {
+        BucketProperties bucket =
+                new BucketProperties(
+                        n,
+                        new ReplicaCount.Exactly(r),
+                        new ReplicaCount.Exactly(w),
+                        Quorum.Kind.SLOPPY,
+                        BucketProperties.Conflict.SIBLINGS);
+        QuorumRules rules = new QuorumRules(bucket, members, true, requestedN != null);
+        ListRequest listing = new ListRequest("b", new byte[0], null, 1, requestedN, null, kind, 1);
+
+        assertThat(rules.minR(listing).isOne()).isTrue();
+        assertThat(rules.minR(listing.overlapping()).resolve(n)).isEqualTo(required);
     }
 }
