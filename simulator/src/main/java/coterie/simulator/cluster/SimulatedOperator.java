@@ -138,6 +138,7 @@ final class SimulatedOperator {
                 || shouldGiveUp(attempt)) {
             currentAttempt = null;
             rememberIfUnjoined(attempt.planned.newMachine());
+            startLateJoiner(membership);
             generator.onChangeFinished(attempt.planned);
             scheduleNextChange();
             return;
@@ -192,19 +193,13 @@ final class SimulatedOperator {
         }
     }
 
-    /**
-     * Starts the new machine of a change that was accepted after the operator had given up on it.
-     */
+    /** Starts the new machines that are members, but could not join while the operator waited. */
     private void startLateJoiner(Membership membership) {
-        PendingRingChange change = membership.pendingChange();
-        if (change != null) {
-            unjoinedMachines.stream()
-                    .filter(machine -> machine.id().equals(change.change().subject()))
-                    .findFirst()
-                    .ifPresent(machine -> {
-                        unjoinedMachines.remove(machine);
-                        machine.reactivate();
-                    });
+        for (Machine machine : List.copyOf(unjoinedMachines)) {
+            if (membership.states().containsKey(machine.id())) {
+                unjoinedMachines.remove(machine);
+                machine.reactivate();
+            }
         }
     }
 

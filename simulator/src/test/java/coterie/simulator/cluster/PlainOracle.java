@@ -228,7 +228,13 @@ final class PlainOracle {
                         .allMatch(node -> timeline.isCalm(node, request.startNanos()))) {
             return;
         }
-        if (outcome instanceof Failure.NoLease && mayAwaitElection(request)) {
+        boolean lacksLease =
+                outcome instanceof Failure.NoLease
+                        || (outcome instanceof Failure.QuorumNotMet notMet
+                                && notMet.replicas().stream()
+                                        .anyMatch(report ->
+                                                report.state() == Failure.ReplicaState.NO_LEASE));
+        if (lacksLease && mayAwaitElection(request)) {
             return;
         }
         List<NodeId> healthy =
