@@ -21,6 +21,7 @@ abstract class ScanOperation<T> extends Operation<T> {
     private static final int MIN_CHECKS_PER_WAIT = 3;
 
     private final long maxWaitNanos;
+    private final long stalledWaitNanos;
     private final long startNanos;
 
     /**
@@ -29,11 +30,12 @@ abstract class ScanOperation<T> extends Operation<T> {
     ScanOperation(ShardContext shard, long timeoutNanos, long maxWaitNanos, Consumer<T> listener) {
         super(shard, timeoutNanos, listener);
         this.maxWaitNanos = maxWaitNanos;
+        this.stalledWaitNanos = Math.min(maxWaitNanos, timeoutNanos / 3);
         this.startNanos = shard.environment().nanos();
     }
 
     final void checkPeriodically(Runnable checkReplicas) {
-        long intervalNanos = Math.ceilDiv(maxWaitNanos, MIN_CHECKS_PER_WAIT);
+        long intervalNanos = Math.ceilDiv(stalledWaitNanos, MIN_CHECKS_PER_WAIT);
         schedule(
                 Math.clamp(intervalNanos, 1, PeerMonitor.PROBE_INTERVAL_NANOS),
                 () -> {
@@ -60,6 +62,7 @@ abstract class ScanOperation<T> extends Operation<T> {
     /** Whether to stop waiting for a replica that the scan can succeed without. */
     final boolean mayLeave(boolean isStalled, boolean wouldBePartial) {
         return (isStalled && !wouldBePartial)
-                || shard().environment().nanos() - startNanos >= maxWaitNanos;
+                || shard().environment().nanos() - startNanos
+                        >= (isStalled ? stalledWaitNanos : maxWaitNanos);
     }
 }
