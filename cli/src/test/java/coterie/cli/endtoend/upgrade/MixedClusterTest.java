@@ -243,6 +243,7 @@ class MixedClusterTest {
                     "the feed is on",
                     () -> FeedEndToEndTest.enableFeed(cluster.client(0), "canary") == 200);
             TestTables.create(cluster.client(0), "released", 3);
+            raiseNOfABucketWithAKey(cluster.client(0));
             Coterie client = Coterie.of(cluster.url(0), cluster.url(1), cluster.url(2));
             try (VerifyLoad load = new VerifyLoad(new Canary(client, "canary", true, true, true))) {
                 writeThroughAll(cluster, "released", 0, 1, 2);
@@ -279,6 +280,7 @@ class MixedClusterTest {
                 assertAllKeysReadableAt(cluster, 0, 1, 2, 3);
                 System.out.println(load.stopAndAssertPassed());
             }
+            assertRaiseEndsWithTheKeyCopied(cluster.client(0));
             NodeUnderTest joining = cluster.join(4, 0);
             if (!hasOlderFormats) {
                 assertThat(joining.nextLine()).startsWith("ready ");
@@ -292,6 +294,25 @@ class MixedClusterTest {
                     releasedClassPath,
                     "supports only formats up to " + releasedVersion.directoryFormat());
         }
+    }
+
+    private static void raiseNOfABucketWithAKey(ApiClient api) {
+        Map<String, String> headers = Map.of("Content-Type", "application/json");
+        api.request("PUT", "/v1/buckets/raised", headers, "{\"n\":1}".getBytes(UTF_8))
+                .requireSuccess();
+        api.request("PUT", "/v1/kv/raised/k", headers, "1".getBytes(UTF_8)).requireSuccess();
+        api.request("PUT", "/v1/buckets/raised", headers, "{\"n\":3}".getBytes(UTF_8))
+                .requireSuccess();
+        assertThat(api.get("/v1/buckets/raised").header("Coterie-Earlier-N")).isEqualTo("1");
+    }
+
+    private static void assertRaiseEndsWithTheKeyCopied(ApiClient api) {
+        await(
+                "the change of n has ended",
+                () -> api.get("/v1/buckets/raised").header("Coterie-Earlier-N") == null);
+        assertThat(List.of("n1", "n2", "n3", "n4"))
+                .filteredOn(node -> api.get("/v1/kv/raised/k?replica=" + node).status() == 200)
+                .hasSize(3);
     }
 
     /**
