@@ -1,7 +1,7 @@
 package coterie.simulator.cluster;
 
 /** The exceptions to what an application may expect, as {@code docs/consistency.md} lists them. */
-enum Exemption {
+public enum Exemption {
     /**
      * A write that a fallback helped to acknowledge can be missed until its hints are delivered.
      */
@@ -25,7 +25,7 @@ enum Exemption {
     /** A write precedes a change of n or w below the latest cluster version. */
     UNFINISHED_UPGRADE("Unfinished upgrades");
 
-    final String title;
+    public final String title;
 
     Exemption(String title) {
         this.title = title;

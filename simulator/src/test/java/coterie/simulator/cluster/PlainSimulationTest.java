@@ -6,16 +6,11 @@ import coterie.replication.testkit.Seeds;
 import coterie.ring.golden.ExposingSeed;
 import coterie.simulator.cluster.PlainClient.Fault;
 import coterie.simulator.cluster.PlainOracle.Check;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,23 +73,6 @@ class PlainSimulationTest {
     @Tag("ordinary-seeds")
     void plainRequestsActOnOneMapForManySeeds() {
         run(Seeds.fromPropertyOrFirst(1_000));
-    }
-
-    @Test
-    void theManualListsExactlyTheOraclesExceptions() throws IOException {
-        List<String> manual =
-                Files.readAllLines(
-                        Path.of(System.getProperty("coterie.root"), "docs/consistency.md"));
-        Pattern bold = Pattern.compile("\\*\\*(.+?)[.:]?\\*\\*");
-        assertThat(
-                        manual.stream()
-                                .dropWhile(line -> !line.equals("## Exceptions"))
-                                .skip(1)
-                                .takeWhile(line -> !line.startsWith("## "))
-                                .flatMap(line -> bold.matcher(line).results())
-                                .map(title -> title.group(1)))
-                .containsExactlyInAnyOrderElementsOf(
-                        Stream.of(Exemption.values()).map(exemption -> exemption.title).toList());
     }
 
     @Tag("ci")
