@@ -137,7 +137,7 @@ public final class LogNode implements ReplicatedLog {
      * input.
      */
     private Effects finishInput(EffectsBuilder effects) {
-        if (mayHaveLostVotes && voters().size() > 1) {
+        if (mayHaveLostVotes && !voters().without(self).nodes().isEmpty()) {
             mayHaveLostVotes = false;
             incarnation = DurableState.newIncarnation(random);
             restart(snapshot(), effects);

@@ -372,4 +372,25 @@ class MetadataLogTest {
         assertThat(BootstrapSnapshot.voters(List.of(N1, N2, N3, N4), 3))
                 .containsExactly(N1, N2, N3);
     }
+
+    @Test
+    void rolledBackMembersCanVoteOnceTheSoleVoterAdmitsThem() {
+        MetadataLogCluster cluster = new MetadataLogCluster(8, 4, 1);
+        cluster.advanceNanos(10 * SECOND);
+
+        MetadataLog firstVoterLog = cluster.node(N1).metadataLog;
+        Voters threeVoters = firstVoterLog.voters();
+        for (NodeId node : List.of(N2, N3)) {
+            MetadataLog log = cluster.node(node).metadataLog;
+            log.onRollbackDetected();
+            threeVoters = threeVoters.with(node, log.incarnationOf(node));
+        }
+        firstVoterLog.proposeVoters(threeVoters, 5 * SECOND);
+        cluster.advanceNanos(5 * SECOND);
+
+        List<ProposalResult> results = propose(cluster, N1, setBucket("a", 2));
+        cluster.advanceNanos(15 * SECOND);
+        assertThat(results).singleElement().isInstanceOf(ProposalResult.Committed.class);
+        assertThat(firstVoterLog.voters()).isEqualTo(threeVoters);
+    }
 }
