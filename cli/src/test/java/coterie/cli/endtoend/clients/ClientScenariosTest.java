@@ -360,7 +360,7 @@ class ClientScenariosTest {
             case "freeze" -> cluster.process(Integer.parseInt(words[1]) - 1).pause();
             case "resume" -> cluster.process(Integer.parseInt(words[1]) - 1).resume();
             case "cut-off" -> cluster.isolateFirstNodes(1);
-            case "heal" -> cluster.heal();
+            case "heal" -> healAndAwaitMembers();
             case "begin" ->
                     begunStep =
                             threads.submit(() -> {
@@ -381,6 +381,18 @@ class ClientScenariosTest {
                 fault.get();
             }
             default -> withEachClient(client -> client.check(step));
+        }
+    }
+
+    /** A change of a bucket's properties does not wait for a member that is still unreachable. */
+    private static void healAndAwaitMembers() {
+        cluster.heal();
+        for (int node : List.of(0, 1, 2)) {
+            PartitionableCluster.await(
+                    "all members are reachable",
+                    () ->
+                            cluster.client(node).status().members().stream()
+                                    .allMatch(member -> member.reachable()));
         }
     }
 
