@@ -15,6 +15,7 @@ import coterie.cli.testkit.SessionLoad;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -153,10 +154,14 @@ class GuaranteesTest {
 
     private static void awaitSafe(PartitionableCluster cluster) {
         ApiClient node = cluster.client(0);
+        Set<String> reasons = new HashSet<>();
         await(
                 "the cluster is safe and has no hints",
                 () -> {
                     JsonNode safety = node.getJson("/v1/cluster/safety");
+                    safety.path("reasons").findValuesAsText("text").stream()
+                            .filter(reasons::add)
+                            .forEach(System.err::println);
                     return safety.path("verdict").asText().equals("safe")
                             && safety.required("nodes")
                                     .valueStream()
