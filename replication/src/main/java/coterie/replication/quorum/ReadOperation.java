@@ -6,7 +6,7 @@ import coterie.replication.api.GetRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReadOutcome;
-import coterie.replication.quorum.ReadPolicy.Patience;
+import coterie.replication.quorum.ReadPolicy.WaitScope;
 import coterie.replication.quorum.replica.Replica;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
@@ -46,7 +46,7 @@ final class ReadOperation extends Operation<ReadOutcome>
     private Round round;
     private int hedges;
     private boolean hasWaitedForContext;
-    private Patience patience = Patience.EXPECTED_QUORUMS;
+    private WaitScope waitScope = WaitScope.EXPECTED_QUORUMS;
     private Stage stage = Stage.GATHERING;
 
     private enum Stage {
@@ -96,7 +96,7 @@ final class ReadOperation extends Operation<ReadOutcome>
         }
         if (expectsMore && purpose.needsQuorum()) {
             // The rest of the time is for the write-back, and for the write that may follow.
-            schedule(request.timeoutNanos() / 2, () -> waitOnlyFor(Patience.REQUIRED_QUORUMS));
+            schedule(request.timeoutNanos() / 2, () -> waitOnlyFor(WaitScope.REQUIRED_QUORUMS));
         }
     }
 
@@ -106,7 +106,7 @@ final class ReadOperation extends Operation<ReadOutcome>
             repairUnlessAwaitingReplies();
         }
         while (stage == Stage.GATHERING) {
-            switch (policy.decide(round, replies, hedges, patience)) {
+            switch (policy.decide(round, replies, hedges, waitScope)) {
                 case ReadPolicy.Ask(Target target) -> sendRead(target);
                 case ReadPolicy.Verdict.RESPOND -> writeBackAndRespond();
                 case ReadPolicy.Verdict.FAIL -> fail();
@@ -265,7 +265,7 @@ final class ReadOperation extends Operation<ReadOutcome>
             replies.primariesWithLoss().forEach(node -> recordState(node, ReplicaState.DATA_LOST));
         }
         shard().recordEvent(
-                        patience == Patience.NOTHING
+                        waitScope == WaitScope.NOTHING
                                 ? Event.REQUEST_TIMED_OUT
                                 : Event.QUORUM_IMPOSSIBLE);
         respond(round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
@@ -349,8 +349,8 @@ final class ReadOperation extends Operation<ReadOutcome>
         }
     }
 
-    private void waitOnlyFor(Patience remaining) {
-        patience = remaining;
+    private void waitOnlyFor(WaitScope remaining) {
+        waitScope = remaining;
         advance();
     }
 
@@ -359,7 +359,7 @@ final class ReadOperation extends Operation<ReadOutcome>
         switch (stage) {
             case GATHERING -> {
                 round = round.markPendingTimedOut();
-                waitOnlyFor(Patience.NOTHING);
+                waitOnlyFor(WaitScope.NOTHING);
             }
             case WRITING_BACK -> {}
             case RESPONDED -> endAndRepair();

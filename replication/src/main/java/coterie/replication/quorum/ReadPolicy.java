@@ -34,7 +34,7 @@ record ReadPolicy(
     }
 
     /** What the remaining time allows the read to wait for. */
-    enum Patience {
+    enum WaitScope {
         EXPECTED_QUORUMS,
         REQUIRED_QUORUMS,
         NOTHING
@@ -43,15 +43,15 @@ record ReadPolicy(
     /**
      * @param hedges how many replies to ask for beyond the quorum, because others are late
      */
-    Step decide(Round round, ReadReplies replies, int hedges, Patience patience) {
+    Step decide(Round round, ReadReplies replies, int hedges, WaitScope waitScope) {
         QuorumProgress progress = round.progress();
         boolean lacksContext = lacksContext(round, replies);
-        if (patience != Patience.NOTHING) {
+        if (waitScope != WaitScope.NOTHING) {
             // An empty fallback or a lost copy does not show that the key is absent.
             boolean doubtsAbsence =
                     hasFoundOnlyLoss(replies) || dependsOnEmptyFallback(round, replies);
             boolean expectsMore =
-                    patience == Patience.EXPECTED_QUORUMS
+                    waitScope == WaitScope.EXPECTED_QUORUMS
                             && (progress != QuorumProgress.IMPOSSIBLE || !purpose.needsQuorum());
             int wanted = lacksContext ? round.quorum().n() : round.quorum().required() + hedges;
             Target target =

@@ -7,8 +7,8 @@ import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
-import coterie.replication.quorum.ReadPolicy.Patience;
 import coterie.replication.quorum.ReadPolicy.Verdict;
+import coterie.replication.quorum.ReadPolicy.WaitScope;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -40,7 +40,7 @@ class ReadPolicyTest {
             ReadPurpose purpose,
             ReplicaState second,
             ReplicaState third,
-            Patience patience,
+            WaitScope waitScope,
             Verdict verdict) {
         List<NodeId> nodes = LIST.primaries();
         QuorumSpec quorum =
@@ -54,6 +54,6 @@ class ReadPolicyTest {
         ReadPolicy policy =
                 new ReadPolicy(purpose, null, nodes, node -> !node.equals(nodes.get(2)), _ -> true);
 
-        assertThat(policy.decide(round, new ReadReplies(false), 0, patience)).isEqualTo(verdict);
+        assertThat(policy.decide(round, new ReadReplies(false), 0, waitScope)).isEqualTo(verdict);
     }
 }
