@@ -302,7 +302,7 @@ final class OutgoingConnection {
         transport.counters().outgoingConnections.incrementAndGet();
         outbox.open(newSocket, greeting.maxFrameBytes());
         heartbeat.start();
-        peer.onOutgoingOpened(greeting);
+        peer.onOutgoingOpened(attemptedAddress, greeting);
         greeting.movedPeers().forEach(transport.peers()::suggestAddress);
     }
 

@@ -34,6 +34,7 @@ final class Peer {
     private HostPort address;
     private @Nullable HostPort alternateAddress;
     private @Nullable HostPort announcedAddress;
+    private @Nullable HostPort connectedAddress;
     private boolean usesAlternateAddress;
     private volatile boolean retired;
     private final List<Runnable> retryTasks = new ArrayList<>();
@@ -55,6 +56,10 @@ final class Peer {
 
     /** The address for the next connection attempt. */
     synchronized HostPort address() {
+        // The alternation stops while any event loop is connected, so the others must follow it.
+        if (outgoingConnections > 0 && connectedAddress != null) {
+            return connectedAddress;
+        }
         return usesAlternateAddress && alternateAddress != null ? alternateAddress : address;
     }
 
@@ -153,10 +158,11 @@ final class Peer {
     }
 
     /** Called when an outgoing connection has passed the handshake. */
-    synchronized void onOutgoingOpened(Greeting peerGreeting) {
+    synchronized void onOutgoingOpened(HostPort attemptedAddress, Greeting peerGreeting) {
         if (retired) {
             return;
         }
+        connectedAddress = attemptedAddress;
         greeting = peerGreeting;
         rejection = null;
         outgoingConnections++;

@@ -62,7 +62,7 @@ class PeersTest {
         assertThat(listener.nextConnectionEvent()).isEqualTo("disconnected n2");
         assertThat(listener.nextConnectionEvent()).isEqualTo("disconnected n3");
 
-        n2.onOutgoingOpened(GREETING);
+        n2.onOutgoingOpened(n2.address(), GREETING);
         n2.onOutgoingClosed();
         n2.onConnectFailed(
                 n2.address(),
@@ -82,10 +82,10 @@ class PeersTest {
     void eventsOfTheOldAddressPrecedeThoseOfTheNewAddress() throws Exception {
         peers.setListener(listener);
         Peer old = peer(N2);
-        old.onOutgoingOpened(GREETING);
+        old.onOutgoingOpened(old.address(), GREETING);
         peers.setMembers(Map.of(N2, new HostPort("h", 22), N3, new HostPort("h", 3)), Set.of());
         Peer moved = peer(N2);
-        moved.onOutgoingOpened(GREETING);
+        moved.onOutgoingOpened(moved.address(), GREETING);
         old.onOutgoingClosed();
         peers.notifyConnected(N1);
         assertThat(
@@ -110,11 +110,36 @@ class PeersTest {
         n2.onConnectFailed(newAddress, null);
         assertThat(n2.address()).as("the two addresses alternate").isEqualTo(oldAddress);
         n2.onConnectFailed(oldAddress, null);
-        n2.onOutgoingOpened(GREETING);
+        n2.onOutgoingOpened(n2.address(), GREETING);
         peers.setMembers(Map.of(N2, newAddress, N3, new HostPort("h", 3)), Set.of());
 
         assertThat(peers.get(N2)).isSameAs(n2);
         assertThat(n2.address()).isEqualTo(newAddress);
+    }
+
+    /** One event loop's attempt fails while another's handshake is in progress. */
+    @Test
+    void allEventLoopsUseTheAddressAtWhichOneHasConnected() {
+        Peer n2 = peer(N2);
+        HostPort working = n2.address();
+        n2.setAlternateAddress(new HostPort("seed", 1), false);
+
+        n2.onConnectFailed(working, null);
+        n2.onOutgoingOpened(working, GREETING);
+
+        assertThat(n2.address()).isEqualTo(working);
+    }
+
+    @Test
+    void aSuggestionDoesNotDisplaceTheAddressOfAnOpenConnection() {
+        Peer n2 = peer(N2);
+        HostPort working = new HostPort("h", 22);
+        n2.setAlternateAddress(working, true);
+        n2.onOutgoingOpened(working, GREETING);
+
+        n2.setAlternateAddress(new HostPort("seed", 1), false);
+
+        assertThat(n2.address()).isEqualTo(working);
     }
 
     @Test
