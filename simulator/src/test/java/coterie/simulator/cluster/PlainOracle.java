@@ -19,6 +19,7 @@ import coterie.storage.version.Content;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
@@ -289,8 +290,10 @@ final class PlainOracle {
         boolean hasFallbacks = isSloppy && cluster.scenario().repairConfig().hints().enabled();
         for (Ring ring : PlainTimeline.rings(state)) {
             List<NodeId> candidates =
-                    PlainTimeline.primaries(
-                            ring, key, hasFallbacks ? ring.nonStandbyCount() : bucket.n());
+                    new ArrayList<>(PlainTimeline.primaries(ring, key, bucket.n()));
+            if (hasFallbacks) {
+                candidates.addAll(fallbacks(ring, key, state));
+            }
             boolean mayLackEarlierQuorum =
                     !isSloppy
                             && !bucket.earlierN().isEmpty()
@@ -303,6 +306,17 @@ final class PlainOracle {
             }
         }
         return true;
+    }
+
+    /** A node has one role in a request, so a primary of either ring is no fallback. */
+    private static List<NodeId> fallbacks(Ring ring, Key key, ClusterMetadata state) {
+        List<NodeId> fallbacks =
+                new ArrayList<>(PlainTimeline.primaries(ring, key, ring.nonStandbyCount()));
+        for (Ring active : PlainTimeline.rings(state)) {
+            fallbacks.removeAll(
+                    PlainTimeline.primaries(active, key, state.bucket(PlainDraw.BUCKET).n()));
+        }
+        return fallbacks;
     }
 
     private static int largestN(BucketProperties bucket) {
