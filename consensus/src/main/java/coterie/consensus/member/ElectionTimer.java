@@ -17,6 +17,9 @@ public final class ElectionTimer {
     private final RandomGenerator random;
     private @Nullable NodeId leader;
     private long lastLeaderContactNanos;
+    private @Nullable NodeId heardLeader;
+    private long heardNanos;
+    private boolean isTakingOver;
     private long electionDueNanos;
     private long delayNanos;
     private int failures;
@@ -34,6 +37,8 @@ public final class ElectionTimer {
     public void onLeaderMessage(NodeId node, long nowNanos) {
         leader = node;
         lastLeaderContactNanos = nowNanos;
+        heardLeader = node;
+        heardNanos = nowNanos;
         failures = 0;
         postpone(nowNanos);
     }
@@ -54,6 +59,7 @@ public final class ElectionTimer {
 
     /** Restarts the election timeout, to give another leader or candidate time. */
     public void postpone(long nowNanos) {
+        isTakingOver = false;
         electionDueNanos =
                 nowNanos
                         + settings.electionTimeoutNanos()
@@ -65,6 +71,8 @@ public final class ElectionTimer {
      * leadership.
      */
     public void backOff(long nowNanos) {
+        isTakingOver = false;
+        heardLeader = null;
         leader = null;
         int doublings = Math.min(failures++, LogSettings.MAX_BACKOFF_DOUBLINGS);
         electionDueNanos = nowNanos + 1 + random.nextLong(settings.backoffNanos() << doublings);
@@ -75,13 +83,25 @@ public final class ElectionTimer {
      * message.
      */
     public void onPreempted(long nowNanos) {
+        heardLeader = null;
         leader = null;
         postpone(nowNanos);
     }
 
-    /** Ends the current timeout. */
+    /** Ends the current timeout, in order to take over from a leader that is alive. */
     void expire(long nowNanos) {
         electionDueNanos = nowNanos;
+        isTakingOver = true;
+    }
+
+    /** Whether the timeout was ended by {@link #expire}, rather than by the leader's silence. */
+    public boolean isTakingOver() {
+        return isTakingOver;
+    }
+
+    /** The leader whose own message has arrived within the election timeout, or null. */
+    public @Nullable NodeId heardLeader(long nowNanos) {
+        return nowNanos - heardNanos < settings.electionTimeoutNanos() ? heardLeader : null;
     }
 
     /** Makes this node wait that much longer than each timeout or backoff. */

@@ -7,7 +7,7 @@ import coterie.ring.NodeId;
  * contains its proposer's id. A node never reuses a ballot for a different purpose, because it
  * durably promises the ballot to itself before sending it.
  *
- * @param round 1 or more, or 0 in {@link #NONE}
+ * @param round 1 or more, or 0 in {@link #NONE} and in a {@link PreVote}
  * @param node the proposer
  */
 public record Ballot(long round, NodeId node) implements Comparable<Ballot> {
@@ -22,6 +22,11 @@ public record Ballot(long round, NodeId node) implements Comparable<Ballot> {
         if (round < 0) {
             throw new IllegalArgumentException("round " + round + " is below 0");
         }
+    }
+
+    /** Whether a message with this ballot belongs to a {@link PreVote}. */
+    public boolean isPreVote() {
+        return round == 0;
     }
 
     public boolean isBelow(Ballot other) {

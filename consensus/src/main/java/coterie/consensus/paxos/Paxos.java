@@ -94,6 +94,8 @@ public final class Paxos implements Voter {
                             effects);
         } else if (!log.voters().contains(from) || !log.voters().contains(self)) {
             effects.recordEvent(LogEvent.NOT_A_VOTER);
+        } else if (request instanceof Prepare && request.ballot().isPreVote()) {
+            onPreVoteRequest(from, request, effects);
         } else if (context.enrolment().canVote()) {
             dispatchToAcceptor(from, request, effects);
         } else if (!log.voters().isBootstrapping()) {
@@ -104,6 +106,24 @@ public final class Paxos implements Voter {
                             request.slot(),
                             request.ballot(),
                             context.incarnation()));
+        }
+    }
+
+    /** Stores nothing, and does not postpone this node's own election. */
+    private void onPreVoteRequest(NodeId from, PaxosRequest request, EffectsBuilder effects) {
+        NodeId leader =
+                isLeading() ? self : context.electionTimer().heardLeader(effects.nowNanos());
+        boolean hasOtherLeader =
+                leader != null && !leader.equals(from) && log.voters().contains(leader);
+        if (context.enrolment().canVote() && !hasOtherLeader) {
+            effects.send(
+                    from,
+                    new Promise(
+                            context.generation(),
+                            request.slot(),
+                            request.ballot(),
+                            context.incarnation(),
+                            null));
         }
     }
 
@@ -124,7 +144,8 @@ public final class Paxos implements Voter {
 
     private void onResponse(NodeId from, PaxosResponse response, EffectsBuilder effects) {
         if (!response.ballot().node().equals(self)
-                || proposer.ballot().isBelow(response.ballot())) {
+                || (!response.ballot().isPreVote()
+                        && proposer.ballot().isBelow(response.ballot()))) {
             effects.recordEvent(LogEvent.FORGED_BALLOT);
         } else if (log.nextSlot().isBefore(response.slot())) {
             effects.recordEvent(LogEvent.IMPOSSIBLE_SLOT);
@@ -135,6 +156,8 @@ public final class Paxos implements Voter {
         } else if (response instanceof CountedResponse countedResponse
                 && !log.voters().admits(from, countedResponse.incarnation())) {
             effects.recordEvent(LogEvent.UNADMITTED_VOTE);
+        } else if (response.ballot().isPreVote() && !(response instanceof Unadmitted)) {
+            proposer.onPreVoteResponse(from, effects);
         } else {
             dispatchToProposer(from, response, effects);
         }

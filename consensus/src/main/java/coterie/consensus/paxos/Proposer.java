@@ -55,6 +55,7 @@ final class Proposer {
     private final ElectionTimer electionTimer;
     private final LogSettings settings;
     private final RandomGenerator random;
+    private final PreVote preVote;
 
     private Phase phase = Phase.FOLLOWING;
     private Ballot ballot = Ballot.NONE;
@@ -81,6 +82,7 @@ final class Proposer {
         this.electionTimer = context.electionTimer();
         this.settings = context.settings();
         this.random = context.random();
+        this.preVote = new PreVote(context);
         this.leadershipCheck = new LeadershipCheck(random, 0);
     }
 
@@ -108,11 +110,7 @@ final class Proposer {
     /** Runs the elections, timeouts, retries and heartbeats that are due. */
     void tick(EffectsBuilder effects) {
         switch (phase) {
-            case FOLLOWING -> {
-                if (enrolment.canVote() && electionTimer.isDue(effects.nowNanos())) {
-                    campaign(effects);
-                }
-            }
+            case FOLLOWING -> campaignIfSupported(effects);
             case PREPARING -> {
                 if (effects.nowNanos() - prepareStartNanos >= settings.electionTimeoutNanos()) {
                     stepDown(LogEvent.CAMPAIGN_FAILED, effects);
@@ -132,6 +130,24 @@ final class Proposer {
                     }
                 }
             }
+        }
+    }
+
+    private void campaignIfSupported(EffectsBuilder effects) {
+        if (!enrolment.canVote() || !electionTimer.isDue(effects.nowNanos())) {
+            preVote.end();
+        } else if (electionTimer.isTakingOver() || preVote.isWon(effects.nowNanos())) {
+            preVote.end();
+            campaign(effects);
+        } else {
+            preVote.ask(effects);
+        }
+    }
+
+    void onPreVoteResponse(NodeId voter, EffectsBuilder effects) {
+        if (phase == Phase.FOLLOWING) {
+            preVote.onResponse(voter, effects.nowNanos());
+            campaignIfSupported(effects);
         }
     }
 

@@ -211,6 +211,7 @@ class PaxosNodeTest {
 
     @Test
     void ballotIsPersistedBeforePrepareIsSent() {
+        fixture.node.expireElectionTimeout(0);
         Effects effects = fixture.node.tick(0);
         for (long now = 0;
                 effects.afterPersist().sends().isEmpty();

@@ -44,6 +44,7 @@ final class SingleNodeFixture implements StateMachine {
     final LogNode node;
     DurableState durableState;
     long nowNanos;
+    boolean peersSupportPreVotes = true;
 
     SingleNodeFixture(DurableState state) {
         this(state, LogSettings.DEFAULT);
@@ -108,6 +109,15 @@ final class SingleNodeFixture implements StateMachine {
             for (Effects.Send send : next.afterPersist().sends()) {
                 if (send.to().equals(N1)) {
                     queue.addLast(node.receive(N1, send.message(), nowNanos));
+                } else if (peersSupportPreVotes
+                        && send.message()
+                                instanceof
+                                PaxosMessage.Prepare(var generation, var slot, var ballot)
+                        && ballot.isPreVote()) {
+                    LogMessage support =
+                            new PaxosMessage.Promise(
+                                    generation, slot, ballot, node.incarnationOf(send.to()), null);
+                    queue.addLast(node.receive(send.to(), support, nowNanos));
                 } else {
                     sentMessages.add(send);
                 }

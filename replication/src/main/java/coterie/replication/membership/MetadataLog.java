@@ -218,9 +218,18 @@ public final class MetadataLog {
     public void onMessage(NodeId from, LogMessage message) {
         Snapshot snapshot = message.snapshot();
         boolean isValid = snapshot == null || isValidMetadata(snapshot.state());
-        if (isValid && hasCapacity()) {
+        if (isValid && hasCapacity() && !isHopelessCampaign(from, message)) {
             applyEffects(log.receive(from, message, environment.nanos()));
         }
+    }
+
+    /** Releases before 0.7.0 have no pre-vote, and campaign even if no promise can reach them. */
+    private boolean isHopelessCampaign(NodeId from, LogMessage message) {
+        ClusterMetadata state = publishedMetadata;
+        return message.isCampaign()
+                && state != null
+                && !state.supports(ClusterVersion.V0_7)
+                && !candidacy.canReach(from);
     }
 
     /** False while too many inputs wait for the disk. */
