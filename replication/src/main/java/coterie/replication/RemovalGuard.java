@@ -1,6 +1,10 @@
 package coterie.replication;
 
 import coterie.replication.membership.MetadataLog;
+import coterie.replication.membership.StartupProposals;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.shard.PeerListener;
 import coterie.replication.shard.ShardDependencies;
 import coterie.replication.transport.message.Message;
@@ -10,8 +14,9 @@ import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
 
 /**
- * Stops a node that is no longer a member. It stands between the transport and the node, and learns
- * of the removal from the metadata log, or from a peer that rejects a connection.
+ * Stops a node that is no longer a member, because it was removed or another data directory has
+ * taken its place. It stands between the transport and the node, and learns of the removal from the
+ * metadata log, or from a peer that rejects a connection.
  *
  * <p>One rejection is enough: a peer acts only on committed metadata, and a removal is final. That
  * other peers still accept this node proves nothing, because they may have been removed with it.
@@ -50,9 +55,12 @@ public final class RemovalGuard implements PeerListener {
     private final Node node;
     private final ShardDependencies firstShard;
     private final Host host;
+    private final DirectoryId directory;
+    private final StartupProposals proposals;
     private final long exitDelayNanos;
     private final boolean isRemovedAtStart;
     private Membership membership;
+    private boolean isRegistering;
     private boolean isStopped;
     private boolean hasExited;
     private volatile boolean ignoresPeers;
@@ -62,6 +70,7 @@ public final class RemovalGuard implements PeerListener {
      */
     public RemovalGuard(
             Node node,
+            DirectoryId directory,
             MetadataLog metadataLog,
             ShardDependencies firstShard,
             Host host,
@@ -69,21 +78,66 @@ public final class RemovalGuard implements PeerListener {
         this.node = node;
         this.firstShard = firstShard;
         this.host = host;
+        this.directory = directory;
+        this.proposals = new StartupProposals(node.self(), metadataLog, firstShard.environment());
         this.exitDelayNanos = exitDelayNanos;
         this.membership = node.metadata().membership();
         this.isRemovedAtStart =
-                membership.formerMembers().contains(node.self()) || host.isRemovalStored();
+                membership.formerMembers().contains(node.self())
+                        || isReplaced(node.metadata())
+                        || host.isRemovalStored();
         this.isStopped = isRemovedAtStart;
         this.ignoresPeers = isRemovedAtStart;
-        metadataLog.addMetadataListener(metadata -> onMembership(metadata.membership()));
+        metadataLog.addMetadataListener(metadata -> {
+            onMembership(metadata.membership());
+            checkDirectory(metadata);
+        });
     }
 
     /** Must be called before the node accepts client requests. */
     public void start() {
         if (isRemovedAtStart) {
-            host.stopServing(removalReason());
-            firstShard.mailbox().post(() -> exitAfter(exitDelayNanos, false, removalReason()));
+            String reason =
+                    isReplaced(node.metadata()) ? replacementReason(node.self()) : removalReason();
+            host.stopServing(reason);
+            firstShard.mailbox().post(() -> exitAfter(exitDelayNanos, false, reason));
+        } else {
+            firstShard.mailbox().post(() -> checkDirectory(node.metadata()));
         }
+    }
+
+    private boolean isReplaced(ClusterMetadata metadata) {
+        return metadata.directories().isReplaced(node.self(), directory);
+    }
+
+    private void checkDirectory(ClusterMetadata metadata) {
+        if (isReplaced(metadata)) {
+            stopAsReplaced();
+        } else if (!isRegistering && !isStopped && metadata.supports(ClusterVersion.V0_7)) {
+            isRegistering = true;
+            // The log may still be applying a command.
+            firstShard.mailbox().post(() -> proposals.proposeDirectory(directory));
+        }
+    }
+
+    @Override
+    public void onRejectedAsReplaced(NodeId peer) {
+        firstShard.mailbox().post(this::stopAsReplaced);
+    }
+
+    /** Never graceful: whatever its metadata says, this directory has nothing to hand over. */
+    private void stopAsReplaced() {
+        ignoresPeers = true;
+        if (!isStopped) {
+            isStopped = true;
+            host.stopServing(replacementReason(node.self()));
+            host.storeRemoval();
+            exitAfter(exitDelayNanos, false, replacementReason(node.self()));
+        }
+    }
+
+    private static String replacementReason(NodeId member) {
+        return "another data directory has taken the place of this one as " + member;
     }
 
     private String removalReason() {

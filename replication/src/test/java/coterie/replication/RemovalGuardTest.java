@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.consensus.member.DurableState;
 import coterie.replication.membership.BootstrapSnapshot;
 import coterie.replication.membership.MetadataLog;
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.shard.ShardDependencies;
 import coterie.replication.testkit.FakeEnvironment;
 import coterie.replication.testkit.ScriptedCluster;
@@ -66,7 +67,13 @@ class RemovalGuardTest {
         ShardDependencies shard =
                 new ShardDependencies(environment, environment, cluster.engine("n1"), _ -> {});
         RemovalGuard guard =
-                new RemovalGuard(node, log, shard, host, RemovalGuard.EXIT_DELAY_NANOS);
+                new RemovalGuard(
+                        node,
+                        new DirectoryId(1, true),
+                        log,
+                        shard,
+                        host,
+                        RemovalGuard.EXIT_DELAY_NANOS);
         host.isServing = true;
         guard.start();
         return guard;

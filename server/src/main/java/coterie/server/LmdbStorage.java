@@ -3,6 +3,7 @@ package coterie.server;
 import coterie.config.FileProblem;
 import coterie.config.NodeIdentity;
 import coterie.config.Settings;
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.ring.Partitioner;
 import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
@@ -191,6 +192,11 @@ final class LmdbStorage implements Storage {
     @Override
     public Compactor compactor() {
         return directory.compactor();
+    }
+
+    @Override
+    public DirectoryId directoryId() {
+        return new DirectoryId(directory.directoryId(), true);
     }
 
     @Override

@@ -54,7 +54,7 @@ final class RemovalWatcher implements PeerListener, RemovalGuard.Host {
             PeerTransport transport,
             MetadataLog metadataLog,
             ShardDependencies firstShard,
-            DurableFile removalFile,
+            Storage storage,
             boolean isBootstrapping,
             ReadinessGate gate,
             Consumer<RemovalNotice> listener) {
@@ -64,13 +64,18 @@ final class RemovalWatcher implements PeerListener, RemovalGuard.Host {
         this.gate = gate;
         this.listener = listener;
         this.loop = transport.shards().getFirst();
-        this.removalFile = removalFile;
+        this.removalFile = storage.removalFile();
         this.removalStore =
                 new FileStateStore(
                         removalFile, "the record of this node's removal", loop.mailbox());
         this.guard =
                 new RemovalGuard(
-                        node, metadataLog, firstShard, this, RemovalGuard.EXIT_DELAY_NANOS);
+                        node,
+                        storage.directoryId(),
+                        metadataLog,
+                        firstShard,
+                        this,
+                        RemovalGuard.EXIT_DELAY_NANOS);
     }
 
     void start() {

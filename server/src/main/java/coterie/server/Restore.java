@@ -9,6 +9,7 @@ import coterie.replication.membership.BootstrapSnapshot;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.membership.metadata.MemberDirectories;
 import coterie.replication.strong.lock.FencingFloor;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
@@ -155,6 +156,7 @@ public final class Restore {
                                 oldMetadata.strong(),
                                 oldMetadata.credentials(),
                                 oldMetadata.lease(),
+                                MemberDirectories.NONE,
                                 oldMetadata.version())
                         .apply(new Command.NewGeneration(epoch))
                         .state();

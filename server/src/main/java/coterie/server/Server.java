@@ -149,7 +149,7 @@ public final class Server {
                 transport,
                 metadataService.metadataLog(),
                 firstShard,
-                storage.removalFile(),
+                storage,
                 bootstrap.isBootstrapping(),
                 gate,
                 host.onRemoval());

@@ -1,5 +1,6 @@
 package coterie.server;
 
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
 import coterie.storage.lmdb.Compactor;
@@ -49,6 +50,8 @@ interface Storage {
 
     /** The number of the release that created the directory, starting at 1. */
     int createdByRelease();
+
+    DirectoryId directoryId();
 
     /** Opens a shard. Its engine calls back on the mailbox. */
     StorageEngine openShard(int shard, Mailbox mailbox) throws StartException;

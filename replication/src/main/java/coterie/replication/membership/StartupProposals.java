@@ -1,7 +1,9 @@
 package coterie.replication.membership;
 
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
@@ -10,11 +12,12 @@ import coterie.ring.Member;
 import coterie.ring.NodeId;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Records a starting node's address and zone, and a new cluster's id, in the cluster metadata. Runs
- * on the first shard.
+ * Records a starting node's address, zone and data directory, and a new cluster's id, in the
+ * cluster metadata. Runs on the first shard.
  */
 public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment environment) {
 
@@ -25,7 +28,7 @@ public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment
 
     public void proposeAddress(MemberAddress address) {
         propose(
-                new Command.Relocate(self, address),
+                _ -> new Command.Relocate(self, address),
                 state -> address.equals(state.addresses().getOrDefault(self, address)),
                 _ -> true);
     }
@@ -43,7 +46,7 @@ public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment
                             || !member.zone().equals(Member.DEFAULT_ZONE);
                 };
         propose(
-                new Command.SetMember(self, null, zone),
+                _ -> new Command.SetMember(self, null, zone),
                 isSet,
                 state -> state.membership().pendingChange() == null);
     }
@@ -51,15 +54,33 @@ public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment
     /** Another cluster may have the same initial members, so the leader proposes a random id. */
     public void proposeClusterId(ClusterId randomId, BooleanSupplier allSupportClusterIds) {
         propose(
-                new Command.Identify(randomId),
+                _ -> new Command.Identify(randomId),
                 state -> state.id() != null,
                 _ ->
                         self.equals(metadataLog.view().leader())
                                 && allSupportClusterIds.getAsBoolean());
     }
 
+    /** Requires cluster version 0.7. Gives up if the directory turns out to be replaced. */
+    public void proposeDirectory(DirectoryId directory) {
+        propose(
+                state ->
+                        new Command.SetDirectory(
+                                self,
+                                directory.value(),
+                                state.directories().currentOf(self),
+                                environment.wallMillis()),
+                state ->
+                        state.directories().currentOf(self) == directory.value()
+                                || state.directories().isReplaced(self, directory)
+                                || state.membership().formerMembers().contains(self),
+                state ->
+                        state.supports(ClusterVersion.V0_7)
+                                && state.membership().states().containsKey(self));
+    }
+
     private void propose(
-            Command command,
+            Function<ClusterMetadata, Command> command,
             Predicate<ClusterMetadata> isDone,
             Predicate<ClusterMetadata> canPropose) {
         ClusterMetadata state = Objects.requireNonNull(metadataLog.state());
@@ -70,7 +91,7 @@ public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment
         Runnable retry = () -> propose(command, isDone, canPropose);
         if (canPropose.test(state)) {
             metadataLog.propose(
-                    command,
+                    command.apply(state),
                     TIMEOUT_NANOS,
                     result ->
                             environment.schedule(

@@ -33,4 +33,7 @@ public interface PeerListener {
      * unverified.
      */
     default void onUnknownNodeWithNewerEpoch(NodeId unknownNode, Epoch epoch) {}
+
+    /** The peer knows that another data directory has taken the place of this node's. */
+    default void onRejectedAsReplaced(NodeId peer) {}
 }

@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.strong.rollback.RunHistory;
 import coterie.replication.testkit.ClockDrift;
 import coterie.ring.Key;
@@ -61,6 +62,7 @@ final class Machine {
 
     private boolean startedWithClockBehindWipedRun;
     private long fileIdentity = 1;
+    private long directoryId = 1;
     private long minCheckedOrderAtWipe = -1;
     private boolean isRollbackCheckPending;
 
@@ -157,6 +159,10 @@ final class Machine {
     void reactivate() {
         retired = false;
         start();
+    }
+
+    DirectoryId directoryId() {
+        return new DirectoryId(directoryId, true);
     }
 
     boolean isRetired() {
@@ -290,6 +296,7 @@ final class Machine {
                     .localRuns()
                     .forEach(run -> maxWipedRunOrder = Math.max(maxWipedRunOrder, run.runOrder()));
             startedWithClockBehindWipedRun = false;
+            directoryId++;
             metadataLogDisk = null;
             runHistoryDisk = new StateDisk(RunHistory.NONE.encode());
         }

@@ -104,6 +104,7 @@ final class SimulatedProcess {
                         ? node.peerListener()
                         : new RemovalGuard(
                                 node,
+                                machine.directoryId(),
                                 log,
                                 shardDependencies.getFirst(),
                                 removal,

@@ -44,6 +44,7 @@ public record ClusterMetadata(
         StrongKeyMetadata strong,
         SortedMap<String, Credential> credentials,
         LeaseMetadata lease,
+        MemberDirectories directories,
         ClusterVersion version) {
 
     /** The maximum number of buckets with configured properties. */
@@ -78,6 +79,7 @@ public record ClusterMetadata(
                 StrongKeyMetadata.NONE,
                 new TreeMap<>(),
                 LeaseMetadata.DEFAULT,
+                MemberDirectories.NONE,
                 ClusterVersion.V0_1);
     }
 
@@ -112,6 +114,7 @@ public record ClusterMetadata(
                 strong,
                 credentials,
                 lease,
+                directories,
                 version.max(minimum));
     }
 
@@ -137,8 +140,7 @@ public record ClusterMetadata(
                                 buckets.containsKey(name) ? change : change.removingBucket()));
             }
         }
-        return new ClusterMetadata(
-                membership, addresses, changed, id, strong, credentials, lease, version);
+        return withBuckets(changed);
     }
 
     public CommandResult apply(Command command) {
@@ -165,6 +167,7 @@ public record ClusterMetadata(
                             .with(membership.skipToEpoch(generation.epoch()), addresses);
             case Command.Identify identify -> setClusterId(identify.id());
             case Command.SetDisk set -> set(set);
+            case Command.SetDirectory set -> set(set);
             case Command.BeginEpoch _ ->
                     with(membership.skipToEpoch(membership.epoch().next()), strong);
             case Command.SetStrongCopies set ->
@@ -187,8 +190,7 @@ public record ClusterMetadata(
         renewed.replaceAll((_, properties) ->
                 properties.withFeed(
                         properties.changesMillis(), (properties.feedId() + 2 * epoch.value()) | 1));
-        return new ClusterMetadata(
-                membership, addresses, renewed, id, strong, credentials, lease, version);
+        return withBuckets(renewed);
     }
 
     /** Sets the cluster id. The first proposal wins, and later ones are ignored. */
@@ -204,6 +206,7 @@ public record ClusterMetadata(
                                 strong,
                                 credentials,
                                 lease,
+                                directories,
                                 version),
                         null);
     }
@@ -236,7 +239,15 @@ public record ClusterMetadata(
     /** Returns a copy with this lease. */
     public ClusterMetadata with(LeaseMetadata newLease) {
         return new ClusterMetadata(
-                        membership, addresses, buckets, id, strong, credentials, newLease, version)
+                        membership,
+                        addresses,
+                        buckets,
+                        id,
+                        strong,
+                        credentials,
+                        newLease,
+                        directories,
+                        version)
                 .upgradedTo(ClusterVersion.V0_3);
     }
 
@@ -308,10 +319,7 @@ public record ClusterMetadata(
         if (requested.overwrite()) {
             next = next.max(ClusterVersion.V0_5);
         }
-        return new CommandResult(
-                new ClusterMetadata(
-                        membership, addresses, changed, id, strong, credentials, lease, next),
-                null);
+        return new CommandResult(withBuckets(changed).upgradedTo(next), null);
     }
 
     /** Below version 0.7, the result must be the one that older releases compute. */
@@ -366,10 +374,7 @@ public record ClusterMetadata(
                         bucket.quorumChange().removesBucket() && !change.isInProgress()
                                 ? null
                                 : bucket.withQuorumChange(change));
-        return new CommandResult(
-                new ClusterMetadata(
-                        membership, addresses, changed, id, strong, credentials, lease, version),
-                null);
+        return new CommandResult(withBuckets(changed), null);
     }
 
     /**
@@ -415,17 +420,7 @@ public record ClusterMetadata(
                     (_, bucket) -> bucket.withQuorumChange(bucket.quorumChange().removingBucket()));
         }
         return new CommandResult(
-                new ClusterMetadata(
-                                membership,
-                                addresses,
-                                remainingBuckets,
-                                id,
-                                strong,
-                                credentials,
-                                lease,
-                                version)
-                        .upgradedTo(ClusterVersion.V0_3),
-                null);
+                withBuckets(remainingBuckets).upgradedTo(ClusterVersion.V0_3), null);
     }
 
     private CommandResult changeAddress(Command.Relocate relocate) {
@@ -484,6 +479,24 @@ public record ClusterMetadata(
                 : with(membership.skipToEpoch(next), accepted);
     }
 
+    private CommandResult set(Command.SetDirectory command) {
+        if (!supports(ClusterVersion.V0_7) || !membership.states().containsKey(command.member())) {
+            return unchanged();
+        }
+        return new CommandResult(
+                new ClusterMetadata(
+                        membership,
+                        addresses,
+                        buckets,
+                        id,
+                        strong,
+                        credentials,
+                        lease,
+                        directories.apply(command),
+                        version),
+                null);
+    }
+
     private CommandResult addCredential(Credential credential) {
         SortedMap<String, Credential> updated = new TreeMap<>(credentials);
         if (updated.put(credential.name(), credential) != null) {
@@ -518,7 +531,15 @@ public record ClusterMetadata(
         }
         return new CommandResult(
                 new ClusterMetadata(
-                        membership, addresses, buckets, id, strong, next, lease, version),
+                        membership,
+                        addresses,
+                        buckets,
+                        id,
+                        strong,
+                        next,
+                        lease,
+                        directories,
+                        version),
                 null);
     }
 
@@ -544,6 +565,7 @@ public record ClusterMetadata(
                         newStrongMetadata,
                         credentials,
                         lease,
+                        directories.without(next.formerMembers()),
                         version),
                 null);
     }
@@ -558,8 +580,22 @@ public record ClusterMetadata(
                         newStrongMetadata,
                         credentials,
                         lease,
+                        directories,
                         version),
                 null);
+    }
+
+    private ClusterMetadata withBuckets(SortedMap<String, BucketProperties> changed) {
+        return new ClusterMetadata(
+                membership,
+                addresses,
+                changed,
+                id,
+                strong,
+                credentials,
+                lease,
+                directories,
+                version);
     }
 
     private CommandResult unchanged() {

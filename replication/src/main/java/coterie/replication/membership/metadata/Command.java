@@ -198,6 +198,15 @@ public sealed interface Command {
     record SetDisk(NodeId member, long disk) implements Command {}
 
     /**
+     * Makes a data directory the member. It requires {@link ClusterVersion#V0_7}.
+     *
+     * @param replaces the registered directory, or 0. If another one is registered, the command
+     *     does nothing, so that a delayed proposal cannot displace its successor
+     */
+    record SetDirectory(NodeId member, long directory, long replaces, long atMillis)
+            implements Command {}
+
+    /**
      * Begins a new epoch and changes nothing else, which voids the promises that a member has lost
      * in some partitions. It requires {@link ClusterVersion#V0_6}.
      */

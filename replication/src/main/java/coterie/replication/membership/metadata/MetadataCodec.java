@@ -56,6 +56,9 @@ public final class MetadataCodec {
     /** Adds the earlier values of w to each bucket. */
     static final int STATE_FORMAT_WITH_EARLIER_W = 9;
 
+    /** The same format adds the members' data directories at the end. */
+    private static final int STATE_FORMAT_WITH_DIRECTORIES = 9;
+
     public static final int COMMAND_FORMAT = 1;
 
     private static final int BEGIN = 1;
@@ -85,6 +88,7 @@ public final class MetadataCodec {
     private static final int CLEAR_EARLIER_N = 25;
     private static final int RAISE_FENCING_FLOOR = 26;
     private static final int BEGIN_EPOCH = 27;
+    private static final int SET_DIRECTORY = 28;
 
     private MetadataCodec() {}
 
@@ -140,6 +144,9 @@ public final class MetadataCodec {
             out.u64(state.lease().durationNanos());
             out.u64(state.lease().leaderWaitNanos());
         }
+        if (format >= STATE_FORMAT_WITH_DIRECTORIES) {
+            state.directories().encode(out);
+        }
         return out.toBytes();
     }
 
@@ -173,6 +180,9 @@ public final class MetadataCodec {
                             format < STATE_FORMAT_WITH_LEASE
                                     ? LeaseMetadata.DEFAULT
                                     : new LeaseMetadata(in.u64(), in.u64()),
+                            format < STATE_FORMAT_WITH_DIRECTORIES
+                                    ? MemberDirectories.NONE
+                                    : MemberDirectories.decode(in),
                             ClusterVersion.ofMetadataFormat(format));
             checkEnd(in);
             return state;
@@ -260,6 +270,7 @@ public final class MetadataCodec {
                 out.text(set.member().value());
                 out.u64(set.disk());
             }
+            case Command.SetDirectory set -> put(out, set);
             case Command.SetStrongCopies set -> {
                 out.u8(SET_STRONG_REPLICA_COUNT);
                 out.u8(set.copies());
@@ -342,6 +353,8 @@ public final class MetadataCodec {
                             MembershipCodec.readEpoch(in));
             case IDENTIFY -> new Command.Identify(new ClusterId(in.text()));
             case SET_DISK -> new Command.SetDisk(new NodeId(in.text()), in.u64());
+            case SET_DIRECTORY ->
+                    new Command.SetDirectory(new NodeId(in.text()), in.u64(), in.u64(), in.u64());
             case SET_STRONG_REPLICA_COUNT -> new Command.SetStrongCopies(in.u8());
             case BEGIN_EPOCH -> new Command.BeginEpoch();
             case ACCEPT_LOSS -> new Command.AcceptLoss(MembershipCodec.readEpoch(in));
@@ -447,6 +460,14 @@ public final class MetadataCodec {
         if (hasTime) {
             out.u64(set.atMillis());
         }
+    }
+
+    private static void put(Output out, Command.SetDirectory set) {
+        out.u8(SET_DIRECTORY);
+        out.text(set.member().value());
+        out.u64(set.directory());
+        out.u64(set.replaces());
+        out.u64(set.atMillis());
     }
 
     private static void put(Output out, Command.SetLease set) {
